@@ -1,6 +1,5 @@
 #include "cli/kafka_tools/acl_requests.h"
 
-#include "common/status.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
 #include "kafka/messages/describe_acls.h"
@@ -19,18 +18,19 @@ void write_acl_filter(const acl::Filter& filter, Fields& out) {
   out.permission_type = static_cast<int8_t>(filter.effect);
 }
 
-template <class Result>
-absl::Status acl_status(const Result& result) {
-  return error_status(error_of(result), result.error_message);
+template <class Response>
+Result<void> check_response(const Response& result) {
+  return check_code(error_of(result), result.error_message);
 }
 
 }  // namespace
 
-absl::StatusOr<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter) {
+Result<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter) {
   kafka::DescribeAclsRequest request;
   write_acl_filter(filter, request);
-  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::DescribeAclsResponse>(request));
-  RETURN_IF_ERROR(acl_status(response.body));
+  TRY_ASSIGN(const auto response,
+             as_result(cluster.pool().ask<kafka::DescribeAclsResponse>(request)));
+  TRY(check_response(response.body));
   std::set<acl::Acl> out;
   for (const auto& resource : response.body.resources) {
     for (const auto& entry : resource.acls) {
@@ -45,7 +45,7 @@ absl::StatusOr<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl
   return out;
 }
 
-absl::Status create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls) {
+Result<void> create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls) {
   kafka::CreateAclsRequest request;
   for (const acl::Acl& one : acls) {
     auto& out = request.creations.emplace_back();
@@ -57,21 +57,23 @@ absl::Status create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls) {
     out.operation = static_cast<int8_t>(one.operation);
     out.permission_type = static_cast<int8_t>(one.effect);
   }
-  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::CreateAclsResponse>(request));
-  for (const auto& result : response.body.results) RETURN_IF_ERROR(acl_status(result));
-  return absl::OkStatus();
+  TRY_ASSIGN(const auto response,
+             as_result(cluster.pool().ask<kafka::CreateAclsResponse>(request)));
+  for (const auto& result : response.body.results) TRY(check_response(result));
+  return {};
 }
 
-absl::Status delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& filters) {
+Result<void> delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& filters) {
   kafka::DeleteAclsRequest request;
   for (const acl::Filter& filter : filters)
     write_acl_filter(filter, request.filters.emplace_back());
-  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::DeleteAclsResponse>(request));
+  TRY_ASSIGN(const auto response,
+             as_result(cluster.pool().ask<kafka::DeleteAclsResponse>(request)));
   for (const auto& result : response.body.filter_results) {
-    RETURN_IF_ERROR(acl_status(result));
-    for (const auto& matching : result.matching_acls) RETURN_IF_ERROR(acl_status(matching));
+    TRY(check_response(result));
+    for (const auto& matching : result.matching_acls) TRY(check_response(matching));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -10,8 +10,8 @@
 
 namespace barnabas::cli::kafka_tools {
 
-absl::StatusOr<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter);
-absl::Status create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls);
-absl::Status delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& filters);
+Result<std::set<acl::Acl>> describe_acls(WireCluster& cluster, const acl::Filter& filter);
+Result<void> create_acls(WireCluster& cluster, const std::set<acl::Acl>& acls);
+Result<void> delete_acls(WireCluster& cluster, const std::vector<acl::Filter>& filters);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -10,7 +10,6 @@
 
 #include "cli/kafka_tools/acl_requests.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "security/acl/roles.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -96,7 +95,7 @@ std::string acl_flags_problem(const Arguments& arguments) {
   return "";
 }
 
-absl::Status add_entries(const Arguments& arguments, AclTarget& target) {
+Result<void> add_entries(const Arguments& arguments, AclTarget& target) {
   const bool producer = arguments.has("producer");
   const bool consumer = arguments.has("consumer");
   std::set<acl::Operation> operations = acl::role_operations(target.resource, producer, consumer);
@@ -109,9 +108,8 @@ absl::Status add_entries(const Arguments& arguments, AclTarget& target) {
     if (operation != acl::Operation::kAll && std::ranges::find(valid, operation) == valid.end()) {
       std::string names;
       for (const acl::Operation one : valid) absl::StrAppend(&names, java_name(name_of(one)), ", ");
-      return absl::InvalidArgumentError(absl::StrCat("ResourceType ",
-                                                     java_name(name_of(target.resource)),
-                                                     " only supports operations [", names, "ALL]"));
+      return input_error(absl::StrCat("ResourceType ", java_name(name_of(target.resource)),
+                                      " only supports operations [", names, "ALL]"));
     }
     operations.insert(operation);
   }
@@ -129,15 +127,15 @@ absl::Status add_entries(const Arguments& arguments, AclTarget& target) {
       }
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::StatusOr<std::vector<AclTarget>> acl_targets(const Arguments& arguments) {
+Result<std::vector<AclTarget>> acl_targets(const Arguments& arguments) {
   const auto pattern =
       acl::from_name<acl::Pattern>(arguments.value_or("resource-pattern-type", "literal"));
   if (pattern == acl::Pattern::kUnknown ||
       (arguments.has("add") && pattern < acl::Pattern::kLiteral)) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "--resource-pattern-type is literal or prefixed; with --list and --remove also any or "
         "match");
   }
@@ -166,22 +164,22 @@ absl::StatusOr<std::vector<AclTarget>> acl_targets(const Arguments& arguments) {
                        .empty();
   });
   if (out.empty()) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "Name at least one resource: --topic, --group, --cluster or --transactional-id");
   }
   for (AclTarget& target : out) {
-    RETURN_IF_ERROR(add_entries(arguments, target));
+    TRY(add_entries(arguments, target));
     if (arguments.has("add") && target.acls.empty()) {
-      return absl::InvalidArgumentError("--add needs --allow-principal or --deny-principal");
+      return input_error("--add needs --allow-principal or --deny-principal");
     }
   }
   return out;
 }
 
-absl::Status run_add_acls(WireCluster& cluster, const std::vector<AclTarget>& targets,
+Result<void> run_add_acls(WireCluster& cluster, const std::vector<AclTarget>& targets,
                           Streams streams) {
   for (const AclTarget& target : targets) {
-    ASSIGN_OR_RETURN(const std::set<acl::Acl> existing, describe_acls(cluster, target.filter()));
+    TRY_ASSIGN(const std::set<acl::Acl> existing, describe_acls(cluster, target.filter()));
     std::set<acl::Acl> missing;
     for (const acl::Acl& one : target.acls) {
       if (!existing.contains(one)) {
@@ -194,12 +192,12 @@ absl::Status run_add_acls(WireCluster& cluster, const std::vector<AclTarget>& ta
     if (missing.empty()) continue;
     streams.out << "Adding ACLs for resource `" << pattern_text(target) << "`: \n "
                 << entry_lines(missing) << '\n';
-    RETURN_IF_ERROR(create_acls(cluster, missing));
+    TRY(create_acls(cluster, missing));
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status run_remove_acls(WireCluster& cluster, const std::vector<AclTarget>& targets,
+Result<void> run_remove_acls(WireCluster& cluster, const std::vector<AclTarget>& targets,
                              bool force, Streams streams) {
   for (const AclTarget& target : targets) {
     if (!force) {
@@ -209,7 +207,7 @@ absl::Status run_remove_acls(WireCluster& cluster, const std::vector<AclTarget>&
                   << " resource filter `" << pattern_text(target) << "`? (y/n)" << std::endl;
       std::string reply;
       if (!std::getline(streams.in, reply)) {
-        return absl::AbortedError("the question was not answered; scripts need --force");
+        return tool_error("the question was not answered; scripts need --force");
       }
       if (!absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(reply), "y")) continue;
     }
@@ -219,9 +217,9 @@ absl::Status run_remove_acls(WireCluster& cluster, const std::vector<AclTarget>&
                          one.operation, one.effect});
     }
     if (filters.empty()) filters.push_back(target.filter());
-    RETURN_IF_ERROR(delete_acls(cluster, filters));
+    TRY(delete_acls(cluster, filters));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 void print_current_acls(const std::set<acl::Acl>& acls, const std::string* principal,
@@ -237,13 +235,13 @@ void print_current_acls(const std::set<acl::Acl>& acls, const std::string* princ
   }
 }
 
-absl::Status run_list_acls(WireCluster& cluster, const std::vector<AclTarget>& targets,
+Result<void> run_list_acls(WireCluster& cluster, const std::vector<AclTarget>& targets,
                            const std::vector<std::string>& principals, Streams streams) {
   std::vector<acl::Filter> filters(targets.empty() ? 1 : 0);
   for (const AclTarget& target : targets) filters.push_back(target.filter());
   std::set<acl::Acl> acls;
   for (const acl::Filter& filter : filters) {
-    ASSIGN_OR_RETURN(std::set<acl::Acl> found, describe_acls(cluster, filter));
+    TRY_ASSIGN(std::set<acl::Acl> found, describe_acls(cluster, filter));
     acls.merge(found);
   }
   if (principals.empty()) print_current_acls(acls, nullptr, streams);
@@ -251,12 +249,12 @@ absl::Status run_list_acls(WireCluster& cluster, const std::vector<AclTarget>& t
     streams.out << "ACLs for principal `" << escape_text(principal) << "`\n";
     print_current_acls(acls, &principal, streams);
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status run_acls(const Arguments& arguments, const std::vector<AclTarget>& targets,
+Result<void> run_acls(const Arguments& arguments, const std::vector<AclTarget>& targets,
                       Streams streams) {
-  ASSIGN_OR_RETURN(const std::unique_ptr<WireCluster> cluster, find_cluster(arguments));
+  TRY_ASSIGN(const std::unique_ptr<WireCluster> cluster, find_cluster(arguments));
   if (arguments.has("add")) return run_add_acls(*cluster, targets, streams);
   if (arguments.has("remove")) {
     return run_remove_acls(*cluster, targets, arguments.has("force"), streams);
@@ -296,10 +294,10 @@ int acls(const std::vector<std::string>& words, Streams streams) {
     return call.misuse(problem);
   }
   const auto targets = acl_targets(call);
-  if (!targets.ok()) return call.misuse(std::string(targets.status().message()));
-  const absl::Status status = run_acls(call, *targets, streams);
-  if (status.ok()) return 0;
-  streams.out << "Error while executing ACL command: " << escape_text(std::string(status.message()))
+  if (!targets) return call.misuse(message_of(targets.error()));
+  const Result<void> outcome = run_acls(call, *targets, streams);
+  if (outcome) return 0;
+  streams.out << "Error while executing ACL command: " << escape_text(message_of(outcome.error()))
               << '\n';
   return 1;
 }

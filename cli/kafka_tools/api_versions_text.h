@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include <ostream>
 
 #include "cli/kafka_tools/framework/setting.h"
@@ -11,6 +9,6 @@
 namespace barnabas::cli::kafka_tools {
 
 // Prints every broker, and fails if one could not be asked.
-absl::Status print_api_versions(WireCluster& cluster, std::ostream& out);
+Result<void> print_api_versions(WireCluster& cluster, std::ostream& out);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -23,12 +23,12 @@ const std::vector<Flag> kFlags = {
 
 Arguments parsed(const std::vector<std::string>& words) {
   auto out = Arguments::parse(kFlags, words);
-  EXPECT_TRUE(out.ok()) << out.status();
+  EXPECT_TRUE(out.has_value()) << error_text(out);
   return out.value_or(Arguments());
 }
 
 std::string refused(const std::vector<std::string>& words) {
-  return std::string(Arguments::parse(kFlags, words).status().message());
+  return error_text(Arguments::parse(kFlags, words));
 }
 
 TEST(ToolArguments, ValuesStandBehindTheFlagOrAnEqualsSign) {
@@ -74,13 +74,13 @@ TEST(ToolArguments, WhatIsWrongIsNamed) {
   EXPECT_EQ(refused({"--create=false"}), "Option create takes no argument");
   EXPECT_EQ(refused({"--topic", "a", "--topic", "b"}),
             "Found multiple arguments for option topic, but you asked for only one");
-  EXPECT_FALSE(parsed({"--topic", "many"}).number("topic").ok());
+  EXPECT_FALSE(parsed({"--topic", "many"}).number("topic").has_value());
 }
 
 TEST(ToolArguments, ANumberMustFitItsType) {
   EXPECT_EQ(*parsed({"--topic", "32767"}).narrow_or<int16_t>("topic", 0), 32767);
-  EXPECT_FALSE(parsed({"--topic", "65537"}).narrow_or<int16_t>("topic", 0).ok());
-  EXPECT_FALSE(parsed({"--topic", "-65535"}).narrow_or<int16_t>("topic", 0).ok());
+  EXPECT_FALSE(parsed({"--topic", "65537"}).narrow_or<int16_t>("topic", 0).has_value());
+  EXPECT_FALSE(parsed({"--topic", "-65535"}).narrow_or<int16_t>("topic", 0).has_value());
 }
 
 TEST(ToolArguments, ExtraWordsAreIgnoredUnlessTheToolHasCommands) {
@@ -108,17 +108,17 @@ TEST(ToolArguments, AChangeIsRefusedIfItWouldIgnoreAFlag) {
 
 TEST(Patterns, ACommaMeansOrAndTheWholeNameMustMatch) {
   const auto pattern = NamePattern::compile("alpha, b.*");
-  ASSERT_TRUE(pattern.ok());
+  ASSERT_TRUE(pattern.has_value());
   EXPECT_TRUE(pattern->matches("alpha"));
   EXPECT_TRUE(pattern->matches("beta"));
   EXPECT_FALSE(pattern->matches("alphabet"));
-  EXPECT_FALSE(NamePattern::compile("*x").ok());
+  EXPECT_FALSE(NamePattern::compile("*x").has_value());
 }
 
 TEST(Patterns, WhatANameMustNotBeginWithStandsInFrontAsInJava) {
   for (const char* text : {"^(?!__).*", "(?!__|x(y|z)).*"}) {
     const auto pattern = NamePattern::compile(text);
-    ASSERT_TRUE(pattern.ok()) << pattern.status();
+    ASSERT_TRUE(pattern.has_value()) << error_text(pattern);
     EXPECT_TRUE(pattern->matches("board")) << text;
     EXPECT_FALSE(pattern->matches("__consumer_offsets")) << text;
   }

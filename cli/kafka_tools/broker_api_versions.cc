@@ -43,15 +43,15 @@ std::vector<std::string> lines_of(const std::map<int16_t, client::Versions>& api
 
 }  // namespace
 
-absl::Status print_api_versions(WireCluster& cluster, std::ostream& out) {
-  absl::Status status;
+Result<void> print_api_versions(WireCluster& cluster, std::ostream& out) {
+  Result<void> outcome;
   for (const client::Node& node : cluster.pool().nodes()) {
     out << node.endpoint << " (id: " << node.id
         << " rack: " << escape_text(node.rack.value_or("null")) << " isFenced: false) -> ";
-    const auto connection = cluster.pool().broker(node.id);
-    if (!connection.ok()) {
-      out << "ERROR: " << connection.status().message() << '\n';
-      status.Update(connection.status());
+    const auto connection = as_result(cluster.pool().broker(node.id));
+    if (!connection) {
+      out << "ERROR: " << message_of(connection.error()) << '\n';
+      keep_first_problem(outcome, connection.error());
       continue;
     }
     out << '(';
@@ -62,7 +62,7 @@ absl::Status print_api_versions(WireCluster& cluster, std::ostream& out) {
     }
     out << "\n)\n";
   }
-  return status;
+  return outcome;
 }
 
 int broker_api_versions(const std::vector<std::string>& words, Streams streams) {
@@ -70,7 +70,7 @@ int broker_api_versions(const std::vector<std::string>& words, Streams streams) 
   if (const auto code = call.read(words)) return *code;
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   const auto cluster = find_cluster(call);
-  return exit_code(cluster.ok() ? print_api_versions(**cluster, streams.out) : cluster.status(),
+  return exit_code(cluster ? print_api_versions(**cluster, streams.out) : cluster.error(),
                    streams.err);
 }
 

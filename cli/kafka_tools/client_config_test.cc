@@ -11,7 +11,7 @@ namespace {
 
 class ClientProperties : public testing::Test {
  protected:
-  absl::StatusOr<ConsumerOptions> consumer(JavaProperties properties) {
+  Result<ConsumerOptions> consumer(JavaProperties properties) {
     properties["bootstrap.servers"] = "localhost:1";
     return consumer_options(*Arguments::parse({{"topic"}}, {"--topic=t"}), properties, warnings);
   }
@@ -27,7 +27,7 @@ TEST_F(ClientProperties, TakeTheValuesOfJavaAndOfLibrdkafka) {
        {"partition.assignment.strategy", "org.apache.kafka.clients.consumer.StickyAssignor, range"},
        {"queued.min.messages", "1"},
        {"acks", "of another role"}});
-  ASSERT_TRUE(options.ok()) << options.status();
+  ASSERT_TRUE(options.has_value()) << error_text(options);
   EXPECT_EQ(options->reset, OffsetReset::kEarliest);
   EXPECT_FALSE(options->auto_commit);
   EXPECT_EQ(options->max_poll_interval.count(), INT32_MAX);
@@ -44,7 +44,7 @@ TEST_F(ClientProperties, BadValuesAndTrustPluginsAreNamed) {
                                            {"ssl.engine.factory.class", "com.example.Pinned"},
                                            {"ssl.trustmanager.algorithm", "Spiffe"}}) {
     const auto options = consumer({{key, value}, {"security.protocol", "SSL"}});
-    EXPECT_NE(options.status().message().find(key), std::string::npos) << key;
+    EXPECT_NE(error_text(options).find(key), std::string::npos) << key;
   }
 }
 
@@ -55,7 +55,7 @@ TEST_F(ClientProperties, SettingsThatCannotApplyAreWarnings) {
                                            {"ssl.engine.factory.class", "com.example.Fast"}}) {
     const auto options = consumer(
         {{key, value}, {"security.protocol", "SSL"}, {"ssl.truststore.location", "ca.pem"}});
-    ASSERT_TRUE(options.ok()) << options.status();
+    ASSERT_TRUE(options.has_value()) << error_text(options);
     EXPECT_LT(options->heartbeat_interval, options->session_timeout);
     EXPECT_NE(warnings.str().find(key), std::string::npos) << key;
   }
@@ -78,7 +78,7 @@ TEST(LineParser, ReadsBackRandomRecords) {
       line += key + ":" + value.value_or("NULL") + ";;";
     const auto read = parser->parse(
         line + "\t" + record.key.value_or("NULL") + "\t" + record.value.value_or("NULL"), i);
-    ASSERT_TRUE(read.ok()) << read.status();
+    ASSERT_TRUE(read.has_value()) << error_text(read);
     ASSERT_EQ(std::tie(read->key, read->value, read->headers),
               std::tie(record.key, record.value, record.headers));
   }

@@ -11,11 +11,11 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::StatusOr<Settings> read_subscription(WireCluster& cluster, const std::string& name) {
-  ASSIGN_OR_RETURN(const auto response, read_configs(cluster, ConfigType::kClientMetrics, name));
+Result<Settings> read_subscription(WireCluster& cluster, const std::string& name) {
+  TRY_ASSIGN(const auto response, read_configs(cluster, ConfigType::kClientMetrics, name));
   Settings out;
   for (const auto& result : response.body.results) {
-    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+    TRY(check_code(error_of(result), result.error_message));
     for (const auto& config : result.configs) {
       out.emplace_back(config.name, config.value.value_or("null"));
     }
@@ -23,7 +23,7 @@ absl::StatusOr<Settings> read_subscription(WireCluster& cluster, const std::stri
   return out;
 }
 
-absl::Status alter_subscription(WireCluster& cluster, const Arguments& arguments,
+Result<void> alter_subscription(WireCluster& cluster, const Arguments& arguments,
                                 std::ostream& out) {
   const std::string name = arguments.value_or("name", Uuid::make(*system_random()).text());
   std::map<std::string, std::string> additions;
@@ -39,44 +39,44 @@ absl::Status alter_subscription(WireCluster& cluster, const Arguments& arguments
       additions[key] = absl::StrJoin(items, ",");
     }
   }
-  RETURN_IF_ERROR(write_configs(cluster, ConfigType::kClientMetrics, name, additions, removals));
+  TRY(write_configs(cluster, ConfigType::kClientMetrics, name, additions, removals));
   out << "Altered client metrics config for " << escape_text(name) << ".\n";
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status delete_subscription(WireCluster& cluster, const std::string& name, std::ostream& out) {
-  ASSIGN_OR_RETURN(const Settings configs, read_subscription(cluster, name));
+Result<void> delete_subscription(WireCluster& cluster, const std::string& name, std::ostream& out) {
+  TRY_ASSIGN(const Settings configs, read_subscription(cluster, name));
   std::vector<std::string> keys;
   for (const auto& [key, value] : configs) keys.push_back(key);
-  RETURN_IF_ERROR(write_configs(cluster, ConfigType::kClientMetrics, name, {}, keys));
+  TRY(write_configs(cluster, ConfigType::kClientMetrics, name, {}, keys));
   out << "Deleted client metrics config for " << escape_text(name) << ".\n";
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status show_subscriptions(WireCluster& cluster, const Arguments& arguments,
+Result<void> show_subscriptions(WireCluster& cluster, const Arguments& arguments,
                                 std::ostream& out) {
-  ASSIGN_OR_RETURN(auto names, list_config_names(cluster, ConfigType::kClientMetrics));
+  TRY_ASSIGN(auto names, list_config_names(cluster, ConfigType::kClientMetrics));
   if (arguments.has("list")) {
     const auto add = [](std::string* text, const std::string& name) { *text += escape_text(name); };
     out << absl::StrJoin(names, "\n", add) << '\n';
-    return absl::OkStatus();
+    return {};
   }
   if (const auto wanted = arguments.value("name")) {
     if (!names.contains(*wanted)) {
       out << "The client metric resource " << escape_text(*wanted)
           << " doesn't exist and doesn't have dynamic config.\n";
-      return absl::OkStatus();
+      return {};
     }
     names = {*wanted};
   }
   for (const std::string& name : names) {
     out << "Client metrics configs for " << escape_text(name) << " are:\n";
-    ASSIGN_OR_RETURN(const Settings configs, read_subscription(cluster, name));
+    TRY_ASSIGN(const Settings configs, read_subscription(cluster, name));
     for (const auto& [key, value] : configs) {
       out << "  " << escape_text(key) << '=' << escape_text(value) << '\n';
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // Empty if the flags fit the action.
@@ -96,14 +96,14 @@ std::string subscription_mistake(const Arguments& arguments) {
     return "A client metrics resource name must be specified with --delete.";
   }
   if (!arguments.value_or("interval", "").empty() &&
-      !arguments.narrow_or<int32_t>("interval", 0).ok()) {
+      !arguments.narrow_or<int32_t>("interval", 0).has_value()) {
     return "Invalid interval value. Enter an integer, or leave empty to reset.";
   }
   return arguments.conflict("list", {"name"});
 }
 
-absl::Status run_subscription_action(const Arguments& arguments, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> run_subscription_action(const Arguments& arguments, std::ostream& out) {
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   if (arguments.has("alter")) return alter_subscription(*cluster, arguments, out);
   if (arguments.has("delete")) {
     return delete_subscription(*cluster, arguments.value_or("name", ""), out);

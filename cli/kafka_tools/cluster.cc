@@ -17,23 +17,22 @@ constexpr char kClusterPurpose[] =
     "Manage the cluster: cluster-id, list-endpoints [--include-fenced-brokers], api-versions, "
     "unregister --id N, or unregister-controller --id N.";
 
-absl::StatusOr<client::Received<kafka::DescribeClusterResponse>> ask(WireCluster& cluster,
-                                                                     bool fenced) {
+Result<client::Received<kafka::DescribeClusterResponse>> ask(WireCluster& cluster, bool fenced) {
   kafka::DescribeClusterRequest request;
   request.include_fenced_brokers = fenced;
-  ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<kafka::DescribeClusterResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+  TRY_ASSIGN(auto answer, as_result(cluster.pool().ask<kafka::DescribeClusterResponse>(request)));
+  TRY(check_code(error_of(answer.body), answer.body.error_message));
   return answer;
 }
 
-absl::Status print_id(WireCluster& cluster, Streams streams) {
-  ASSIGN_OR_RETURN(const auto answer, ask(cluster, false));
+Result<void> print_id(WireCluster& cluster, Streams streams) {
+  TRY_ASSIGN(const auto answer, ask(cluster, false));
   streams.out << "Cluster ID: " << answer.body.cluster_id << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status list_endpoints(WireCluster& cluster, bool fenced, Streams streams) {
-  ASSIGN_OR_RETURN(const auto answer, ask(cluster, fenced));
+Result<void> list_endpoints(WireCluster& cluster, bool fenced, Streams streams) {
+  TRY_ASSIGN(const auto answer, ask(cluster, fenced));
   const auto& brokers = answer.body.brokers;
   // The columns are as wide as the longest entry, whatever stands above them.
   size_t host = brokers.empty() ? 100 : 0;
@@ -54,31 +53,32 @@ absl::Status list_endpoints(WireCluster& cluster, bool fenced, Streams streams) 
     row(broker.broker_id, broker.host, broker.port, broker.rack.value_or("null"),
         broker.is_fenced ? "fenced" : "unfenced", "broker");
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status unregister(WireCluster& cluster, int32_t id, Streams streams) {
+Result<void> unregister(WireCluster& cluster, int32_t id, Streams streams) {
   kafka::UnregisterBrokerRequest request;
   request.broker_id = id;
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::UnregisterBrokerResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::UnregisterBrokerResponse>(request)));
+  TRY(check_code(error_of(answer.body), answer.body.error_message));
   streams.out << "Broker " << id << " is no longer registered.\n";
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status unregister_controller(WireCluster& cluster, int32_t id, Streams streams) {
+Result<void> unregister_controller(WireCluster& cluster, int32_t id, Streams streams) {
   kafka::UnregisterControllerRequest request;
   request.controller_id = id;
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().ask<kafka::UnregisterControllerResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::UnregisterControllerResponse>(request)));
+  TRY(check_code(error_of(answer.body), answer.body.error_message));
   streams.out << "Controller " << id << " is no longer registered.\n";
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status run_cluster(const std::string& command, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto id, arguments.narrow_or<int32_t>("id", -1));
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> run_cluster(const std::string& command, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto id, arguments.narrow_or<int32_t>("id", -1));
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   if (command == "cluster-id") return print_id(*cluster, streams);
   if (command == "unregister") return unregister(*cluster, id, streams);
   if (command == "unregister-controller") return unregister_controller(*cluster, id, streams);

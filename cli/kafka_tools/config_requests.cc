@@ -11,46 +11,47 @@ namespace barnabas::cli::kafka_tools {
 namespace {
 
 template <class Response, class Request>
-absl::StatusOr<client::Received<Response>> ask_config_owner(WireCluster& cluster, ConfigType type,
-                                                            const std::string& name,
-                                                            const Request& request) {
+Result<client::Received<Response>> ask_config_owner(WireCluster& cluster, ConfigType type,
+                                                    const std::string& name,
+                                                    const Request& request) {
   const bool of_broker = type == ConfigType::kBroker || type == ConfigType::kBrokerLogger;
   if (int32_t id = 0; of_broker && absl::SimpleAtoi(name, &id)) {
-    return cluster.pool().ask_broker<Response>(id, request);
+    return as_result(cluster.pool().ask_broker<Response>(id, request));
   }
-  return cluster.pool().ask<Response>(request);
+  return as_result(cluster.pool().ask<Response>(request));
 }
 
 }  // namespace
 
-absl::StatusOr<std::set<std::string>> list_config_names(WireCluster& cluster, ConfigType type) {
+Result<std::set<std::string>> list_config_names(WireCluster& cluster, ConfigType type) {
   kafka::ListConfigResourcesRequest request;
   request.resource_types = {static_cast<int8_t>(type)};
-  ASSIGN_OR_RETURN(const auto listed,
-                   cluster.pool().ask<kafka::ListConfigResourcesResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(listed.body), std::nullopt));
+  TRY_ASSIGN(const auto listed,
+             as_result(cluster.pool().ask<kafka::ListConfigResourcesResponse>(request)));
+  TRY(check_code(error_of(listed.body), std::nullopt));
   std::set<std::string> names;
   for (const auto& resource : listed.body.config_resources) names.emplace(resource.resource_name);
   return names;
 }
 
-absl::StatusOr<client::Received<kafka::DescribeConfigsResponse>> read_configs(
-    WireCluster& cluster, ConfigType type, const std::string& name) {
+Result<client::Received<kafka::DescribeConfigsResponse>> read_configs(WireCluster& cluster,
+                                                                      ConfigType type,
+                                                                      const std::string& name) {
   kafka::DescribeConfigsRequest request;
   request.include_synonyms = true;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<int8_t>(type);
   resource.resource_name = name;
   resource.configuration_keys.reset();
-  ASSIGN_OR_RETURN(auto response,
-                   ask_config_owner<kafka::DescribeConfigsResponse>(cluster, type, name, request));
+  TRY_ASSIGN(auto response,
+             ask_config_owner<kafka::DescribeConfigsResponse>(cluster, type, name, request));
   for (auto& result : response.body.results) {
     std::ranges::sort(result.configs, {}, [](const auto& config) { return config.name; });
   }
   return response;
 }
 
-absl::Status write_configs(WireCluster& cluster, ConfigType type, const std::string& name,
+Result<void> write_configs(WireCluster& cluster, ConfigType type, const std::string& name,
                            const std::map<std::string, std::string>& additions,
                            const std::vector<std::string>& removals) {
   kafka::IncrementalAlterConfigsRequest request;
@@ -69,12 +70,12 @@ absl::Status write_configs(WireCluster& cluster, ConfigType type, const std::str
     config.config_operation = 1;
     config.value.reset();
   }
-  ASSIGN_OR_RETURN(const auto response, ask_config_owner<kafka::IncrementalAlterConfigsResponse>(
-                                            cluster, type, name, request));
+  TRY_ASSIGN(const auto response, ask_config_owner<kafka::IncrementalAlterConfigsResponse>(
+                                      cluster, type, name, request));
   for (const auto& result : response.body.responses) {
-    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+    TRY(check_code(error_of(result), result.error_message));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

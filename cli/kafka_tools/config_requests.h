@@ -22,11 +22,12 @@ enum class ConfigType : int8_t {
   kGroup = 32,
 };
 
-absl::StatusOr<std::set<std::string>> list_config_names(WireCluster& cluster, ConfigType type);
+Result<std::set<std::string>> list_config_names(WireCluster& cluster, ConfigType type);
 // A broker's configs and loggers are requested from that broker. Configs are sorted by name.
-absl::StatusOr<client::Received<kafka::DescribeConfigsResponse>> read_configs(
-    WireCluster& cluster, ConfigType type, const std::string& name);
-absl::Status write_configs(WireCluster& cluster, ConfigType type, const std::string& name,
+Result<client::Received<kafka::DescribeConfigsResponse>> read_configs(WireCluster& cluster,
+                                                                      ConfigType type,
+                                                                      const std::string& name);
+Result<void> write_configs(WireCluster& cluster, ConfigType type, const std::string& name,
                            const std::map<std::string, std::string>& additions,
                            const std::vector<std::string>& removals);
 

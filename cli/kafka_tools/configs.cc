@@ -15,7 +15,6 @@
 #include "cli/kafka_tools/quota_configs.h"
 #include "cli/kafka_tools/user_credentials.h"
 #include "common/escape.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -122,8 +121,7 @@ bool is_of_broker(const Entity& entity) {
   return entity.type == ConfigType::kBroker || entity.type == ConfigType::kBrokerLogger;
 }
 
-absl::StatusOr<Entity> entity_of(const Arguments& arguments,
-                                 const std::vector<std::string>& words) {
+Result<Entity> entity_of(const Arguments& arguments, const std::vector<std::string>& words) {
   if (const QuotaTargets clients = quota_targets(arguments, words); !clients.empty()) {
     return Entity{ConfigType::kClient, clients[0].name.value_or(""), clients};
   }
@@ -133,13 +131,12 @@ absl::StatusOr<Entity> entity_of(const Arguments& arguments,
   if (arguments.has("broker-defaults")) return Entity{ConfigType::kBroker, ""};
   const std::string type = arguments.value_or("entity-type", "");
   if (type.empty()) {
-    return absl::InvalidArgumentError("At least one entity type must be specified");
+    return input_error("At least one entity type must be specified");
   }
   for (const EntityKind& kind : kEntityKinds) {
     if (type == kind.plural) return Entity{kind.type, arguments.value_or("entity-name", "")};
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("Invalid entity type ", type, ": it must be ", kEntityTypes));
+  return input_error(absl::StrCat("Invalid entity type ", type, ": it must be ", kEntityTypes));
 }
 
 // Empty if the flags name no more than `entity`.
@@ -172,35 +169,35 @@ std::string entity_mistake(const Arguments& arguments, const Entity& entity) {
 }
 
 // "Configs to set: k1=v1,k2=[v2,v3]": a comma within brackets belongs to the value.
-absl::StatusOr<Settings> parse_additions(const std::string& text) {
+Result<Settings> parse_additions(const std::string& text) {
   Settings out;
   std::string word;
   int depth = 0;
-  const auto finish = [&]() -> absl::Status {
-    if (word.empty()) return absl::OkStatus();
+  const auto finish = [&]() -> Result<void> {
+    if (word.empty()) return {};
     auto setting = split_setting(word);
-    if (!setting.ok() && text.find("password") != text.npos) {
-      return absl::InvalidArgumentError("Invalid config: the form is key=value or key=[a,b]");
+    if (!setting && text.find("password") != text.npos) {
+      return input_error("Invalid config: the form is key=value or key=[a,b]");
     }
-    if (!setting.ok()) return setting.status();
+    if (!setting) return setting.error();
     std::string& value = setting->second;
     if (value.size() >= 2 && value.front() == '[' && value.back() == ']') {
       value = value.substr(1, value.size() - 2);
     }
     out.push_back(*std::move(setting));
     word.clear();
-    return absl::OkStatus();
+    return {};
   };
   for (const char c : text) {
     if (c == '[') ++depth;
     if (c == ']') --depth;
     if (c == ',' && depth == 0) {
-      RETURN_IF_ERROR(finish());
+      TRY(finish());
     } else {
       word.push_back(c);
     }
   }
-  RETURN_IF_ERROR(finish());
+  TRY(finish());
   return out;
 }
 
@@ -218,11 +215,11 @@ bool is_own(const Entity& entity, int8_t source) {
   return source == (entity.name.empty() ? kDynamicDefault : kDynamicBroker);
 }
 
-absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, Streams streams) {
-  ASSIGN_OR_RETURN(const auto answer, read_configs(cluster, entity.type, entity.name));
+Result<void> describe_one(WireCluster& cluster, const Entity& entity, bool all, Streams streams) {
+  TRY_ASSIGN(const auto answer, read_configs(cluster, entity.type, entity.name));
   streams.out << headline(entity, all) << '\n';
   for (const auto& result : answer.body.results) {
-    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+    TRY(check_code(error_of(result), result.error_message));
     for (const auto& config : result.configs) {
       if (!all && !is_own(entity, config.config_source)) continue;
       std::vector<std::string> synonyms;
@@ -235,31 +232,31 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
                   << escape_text(absl::StrJoin(synonyms, ", ")) << "}\n";
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // Groups that exist or have configs.
-absl::StatusOr<std::set<std::string>> groups_to_describe(WireCluster& cluster) {
-  ASSIGN_OR_RETURN(const auto groups, as_status(cluster.list_groups()));
+Result<std::set<std::string>> groups_to_describe(WireCluster& cluster) {
+  TRY_ASSIGN(const auto groups, cluster.list_groups());
   // This needs a permission on the cluster, so it is optional.
   auto names = list_config_names(cluster, ConfigType::kGroup).value_or(std::set<std::string>());
   for (const client::GroupListing& group : groups) names.insert(group.id);
   return names;
 }
 
-absl::Status describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
+Result<void> describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                       Streams streams) {
   if (entity.type == ConfigType::kClient) {
-    RETURN_IF_ERROR(describe_quotas(cluster, entity.clients, streams));
+    TRY(describe_quotas(cluster, entity.clients, streams));
     return may_have_credentials(entity) ? describe_credentials(cluster, entity.name, streams)
-                                        : absl::OkStatus();
+                                        : Result<void>();
   }
   const bool all = arguments.has("all");
   const bool one =
       !entity.name.empty() || arguments.has("entity-default") || arguments.has("broker-defaults");
   std::vector<Entity> entities;
   if (entity.type == ConfigType::kTopic) {
-    ASSIGN_OR_RETURN(const auto known, cluster.pool().metadata(std::nullopt));
+    TRY_ASSIGN(const auto known, as_result(cluster.pool().metadata(std::nullopt)));
     for (const auto& topic : known.body.topics) {
       entities.push_back({ConfigType::kTopic, std::string(topic.name.value_or(""))});
     }
@@ -270,9 +267,9 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
     }
     entities.push_back({entity.type, ""});
   } else if (!(one && all)) {
-    ASSIGN_OR_RETURN(const std::set<std::string> names,
-                     entity.type == ConfigType::kGroup ? groups_to_describe(cluster)
-                                                       : list_config_names(cluster, entity.type));
+    TRY_ASSIGN(const std::set<std::string> names, entity.type == ConfigType::kGroup
+                                                      ? groups_to_describe(cluster)
+                                                      : list_config_names(cluster, entity.type));
     for (const std::string& name : names) entities.push_back({entity.type, name});
   }
   if (one) {
@@ -283,31 +280,31 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
     if (!known) {
       streams.out << "The " << kind_of(entity).singular << " '" << entity.name
                   << "' doesn't exist and doesn't have dynamic config.\n";
-      return absl::OkStatus();
+      return {};
     }
     entities = {entity};
   }
   for (const Entity& each : entities) {
-    RETURN_IF_ERROR(describe_one(cluster, each, all, streams));
+    TRY(describe_one(cluster, each, all, streams));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // The configs from the file and from the command line, which wins for a key in both.
-absl::StatusOr<std::map<std::string, std::string>> additions_of(const Arguments& arguments) {
+Result<std::map<std::string, std::string>> additions_of(const Arguments& arguments) {
   std::map<std::string, std::string> out;
   if (const auto file = arguments.value("add-config-file")) {
-    ASSIGN_OR_RETURN(const auto read, read_settings(*file));
+    TRY_ASSIGN(const auto read, read_settings(*file));
     out.insert(read.begin(), read.end());
   }
-  ASSIGN_OR_RETURN(const auto words, parse_additions(arguments.value_or("add-config", "")));
+  TRY_ASSIGN(const auto words, parse_additions(arguments.value_or("add-config", "")));
   for (const auto& [key, value] : words) out[key] = value;
   return out;
 }
 
-absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
+Result<void> alter(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                    Streams streams) {
-  ASSIGN_OR_RETURN(const auto additions, additions_of(arguments));
+  TRY_ASSIGN(const auto additions, additions_of(arguments));
   std::vector<std::string> removals;
   for (const std::string& text : arguments.values("delete-config")) {
     for (const absl::string_view key : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
@@ -315,7 +312,7 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
     }
   }
   if (additions.empty() && removals.empty()) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
         "with --alter");
   }
@@ -324,18 +321,18 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
     if (!may_have_credentials(entity) || !key.starts_with("SCRAM-")) {
       return alter_quotas(cluster, entity.clients, additions, removals, streams);
     }
-    RETURN_IF_ERROR(alter_credentials(cluster, entity.name, additions, removals));
+    TRY(alter_credentials(cluster, entity.name, additions, removals));
     streams.out << "Completed updating config for user " << entity.name << ".\n";
-    return absl::OkStatus();
+    return {};
   }
-  RETURN_IF_ERROR(write_configs(cluster, entity.type, entity.name, additions, removals));
+  TRY(write_configs(cluster, entity.type, entity.name, additions, removals));
   if (entity.type == ConfigType::kBroker && entity.name.empty()) {
     streams.out << "Completed updating default config for brokers in the cluster.\n";
   } else {
     streams.out << "Completed updating config for " << kind_of(entity).singular << ' '
                 << entity.name << ".\n";
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
@@ -348,7 +345,7 @@ int configs(const std::vector<std::string>& words, Streams streams) {
   }
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   const auto entity = entity_of(call, words);
-  if (!entity.ok()) return call.misuse(std::string(entity.status().message()));
+  if (!entity) return call.misuse(message_of(entity.error()));
   if (const std::string wrong = entity_mistake(call, *entity); !wrong.empty()) {
     return call.misuse(wrong);
   }
@@ -360,15 +357,15 @@ int configs(const std::vector<std::string>& words, Streams streams) {
     return call.misuse("an entity name must be specified with --alter");
   }
   const auto cluster = find_cluster(call);
-  absl::Status status = cluster.status();
-  if (status.ok()) {
-    status = call.has("describe") ? describe(**cluster, call, *entity, streams)
-                                  : alter(**cluster, call, *entity, streams);
+  Result<void> outcome = without_value(cluster);
+  if (outcome) {
+    outcome = call.has("describe") ? describe(**cluster, call, *entity, streams)
+                                   : alter(**cluster, call, *entity, streams);
   }
-  if (status.ok()) return 0;
+  if (outcome) return 0;
   streams.err << "Error while executing config command with args '" << without_passwords(words)
               << "'\n"
-              << status.message() << '\n';
+              << message_of(outcome.error()) << '\n';
   return 1;
 }
 

@@ -23,15 +23,14 @@ struct TokenPrincipal {
   std::string principal_name;
 };
 
-absl::StatusOr<std::vector<TokenPrincipal>> token_principals(const Arguments& arguments,
-                                                             const char* flag) {
+Result<std::vector<TokenPrincipal>> token_principals(const Arguments& arguments, const char* flag) {
   std::vector<TokenPrincipal> out;
   for (std::string text : arguments.values(flag)) {
     absl::StripAsciiWhitespace(&text);
     const size_t colon = text.find(':');
     if (colon == std::string::npos) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--", flag, " takes TYPE:NAME, such as User:alice, not '", escape_text(text), "'"));
+      return input_error(absl::StrCat("--", flag, " takes TYPE:NAME, such as User:alice, not '",
+                                      escape_text(text), "'"));
     }
     out.push_back({text.substr(0, colon), text.substr(colon + 1)});
   }
@@ -88,19 +87,20 @@ void print_tokens(const std::vector<DescribedToken>& tokens, std::ostream& out) 
 }
 
 template <class Request>
-absl::StatusOr<client::Received<typename Request::ResponseType>> send_token_request(
+Result<client::Received<typename Request::ResponseType>> send_token_request(
     const Arguments& arguments, const Request& request) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
-  ASSIGN_OR_RETURN(auto response, cluster->pool().ask<typename Request::ResponseType>(request));
-  RETURN_IF_ERROR(error_status(error_of(response.body), std::nullopt));
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
+  TRY_ASSIGN(auto response,
+             as_result(cluster->pool().ask<typename Request::ResponseType>(request)));
+  TRY(check_code(error_of(response.body), std::nullopt));
   return response;
 }
 
-absl::Status create_token(const Arguments& arguments, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto renewers, token_principals(arguments, "renewer-principal"));
-  ASSIGN_OR_RETURN(const auto owners, token_principals(arguments, "owner-principal"));
+Result<void> create_token(const Arguments& arguments, std::ostream& out) {
+  TRY_ASSIGN(const auto renewers, token_principals(arguments, "renewer-principal"));
+  TRY_ASSIGN(const auto owners, token_principals(arguments, "owner-principal"));
   kafka::CreateDelegationTokenRequest request;
-  ASSIGN_OR_RETURN(request.max_lifetime_ms, arguments.number("max-life-time-period"));
+  TRY_ASSIGN(request.max_lifetime_ms, arguments.number("max-life-time-period"));
   request.renewers = principal_fields<decltype(request)::CreatableRenewers>(renewers);
   if (!owners.empty()) {
     request.owner_principal_type = owners[0].principal_type;
@@ -109,7 +109,7 @@ absl::Status create_token(const Arguments& arguments, std::ostream& out) {
   out << "Calling create token operation with renewers :"
       << escape_text(token_principal_list(renewers))
       << " , max-life-time-period :" << request.max_lifetime_ms << '\n';
-  ASSIGN_OR_RETURN(const auto response, send_token_request(arguments, request));
+  TRY_ASSIGN(const auto response, send_token_request(arguments, request));
   const kafka::CreateDelegationTokenResponse& created = response.body;
   DescribedToken token;
   token.token_id = created.token_id;
@@ -124,32 +124,32 @@ absl::Status create_token(const Arguments& arguments, std::ostream& out) {
   token.max_timestamp = created.max_timestamp_ms;
   out << "Created delegation token with tokenId : " << escape_text(token.token_id) << '\n';
   print_tokens({token}, out);
-  return absl::OkStatus();
+  return {};
 }
 
 // `action` is "renew" or "expire", and `period` the request's field for the value of `flag`.
 template <class Request>
-absl::Status change_token_expiry(const Arguments& arguments, const char* action, const char* flag,
+Result<void> change_token_expiry(const Arguments& arguments, const char* action, const char* flag,
                                  int64_t Request::* period, std::ostream& out) {
   const std::string text = arguments.value_or("hmac", "");
   std::string hmac;
   if (!absl::Base64Unescape(text, &hmac)) {
-    return absl::InvalidArgumentError("--hmac takes the token's HMAC in base64");
+    return input_error("--hmac takes the token's HMAC in base64");
   }
   Request request;
   request.hmac = hmac;
-  ASSIGN_OR_RETURN(request.*period, arguments.number(flag));
+  TRY_ASSIGN(request.*period, arguments.number(flag));
   out << "Calling " << action << " token operation with hmac :" << escape_text(text) << " , "
       << action << "-time-period :" << request.*period << '\n';
-  ASSIGN_OR_RETURN(const auto response, send_token_request(arguments, request));
+  TRY_ASSIGN(const auto response, send_token_request(arguments, request));
   // As in Apache's tool, no line feed follows.
   out << "Completed " << action
       << " operation. New expiry date : " << token_date(response.body.expiry_timestamp_ms);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status describe_tokens(const Arguments& arguments, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto owners, token_principals(arguments, "owner-principal"));
+Result<void> describe_tokens(const Arguments& arguments, std::ostream& out) {
+  TRY_ASSIGN(const auto owners, token_principals(arguments, "owner-principal"));
   kafka::DescribeDelegationTokenRequest request;
   if (owners.empty()) {
     request.owners.reset();
@@ -159,13 +159,13 @@ absl::Status describe_tokens(const Arguments& arguments, std::ostream& out) {
     out << "Calling describe token operation for owners: "
         << escape_text(token_principal_list(owners)) << '\n';
   }
-  ASSIGN_OR_RETURN(const auto response, send_token_request(arguments, request));
+  TRY_ASSIGN(const auto response, send_token_request(arguments, request));
   out << "Total number of tokens : " << response.body.tokens.size();
   print_tokens(response.body.tokens, out);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status run_token_action(const Arguments& arguments, std::ostream& out) {
+Result<void> run_token_action(const Arguments& arguments, std::ostream& out) {
   if (arguments.has("create")) return create_token(arguments, out);
   if (arguments.has("describe")) return describe_tokens(arguments, out);
   if (arguments.has("renew")) {

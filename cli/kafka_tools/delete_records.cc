@@ -10,13 +10,13 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto named, read_partitions(arguments.value_or("offset-json-file", ""),
-                                                     /*with_offsets=*/true));
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> run_delete_records(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto named, read_partitions(arguments.value_or("offset-json-file", ""),
+                                               /*with_offsets=*/true));
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   std::vector<TopicPartition> ids;
   for (const NamedPartition& each : named) ids.push_back(each.id);
-  ASSIGN_OR_RETURN(const auto leaders, leaders_of(*cluster, ids));
+  TRY_ASSIGN(const auto leaders, leaders_of(*cluster, ids));
   streams.out << "Executing records delete operation\n";
   std::map<TopicPartition, int64_t> before;
   std::map<TopicPartition, std::string> outcome;
@@ -33,7 +33,7 @@ absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
     }
     before[each.id] = each.offset;
   }
-  ASSIGN_OR_RETURN(const auto deleted, as_status(cluster->delete_records(before)));
+  TRY_ASSIGN(const auto deleted, cluster->delete_records(before));
   for (const auto& [id, result] : deleted) {
     const auto code = result.code;
     outcome[id] = code == ErrorCode::kNone ? absl::StrCat("low_watermark: ", result.offset)
@@ -45,8 +45,8 @@ absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
     streams.out << "partition: " << id.topic << '-' << id.partition << '\t' << text << '\n';
     if (text.starts_with("error: ")) ++failed;
   }
-  if (failed == 0) return absl::OkStatus();
-  return absl::AbortedError(
+  if (failed == 0) return {};
+  return tool_error(
       absl::StrCat("Could not delete records in ", failed, " of ", outcome.size(), " partitions"));
 }
 

@@ -14,9 +14,9 @@ namespace {
 
 std::string read(std::string_view name, std::string_view bytes) {
   const auto deserializer = find_deserializer(name);
-  if (!deserializer.ok()) return std::string(deserializer.status().message());
+  if (!deserializer) return message_of(deserializer.error());
   const auto text = (*deserializer)(bytes);
-  return text.ok() ? *text : std::string(text.status().message());
+  return text ? *text : message_of(text.error());
 }
 
 template <class Number>

@@ -12,13 +12,13 @@ std::string replica_label(const TopicPartition& id, int32_t broker) {
   return absl::StrCat(id.topic, "-", id.partition, "-", broker);
 }
 
-absl::Status directory_refusal(const TopicPartition& id, int32_t broker, ErrorCode code,
-                               const std::string& path) {
+Problem directory_refusal(const TopicPartition& id, int32_t broker, ErrorCode code,
+                          const std::string& path) {
   const bool is_cordoned = code == ErrorCode::kInvalidReplicaAssignment;
-  return absl::InternalError(
-      absl::StrCat("Failed to alter dir for ", replica_label(id, broker), " to ", path, ": ",
-                   is_cordoned ? exception(code, "The log directory is cordoned.")
-                               : exception(code, std::nullopt)));
+  return tool_error(absl::StrCat("Failed to alter dir for ", replica_label(id, broker), " to ",
+                                 path, ": ",
+                                 is_cordoned ? exception(code, "The log directory is cordoned.")
+                                             : exception(code, std::nullopt)));
 }
 
 std::string directory_move_state(const client::BrokerDisks& disks, const TopicPartition& id,
@@ -59,23 +59,23 @@ std::string DirectoryMoves::current_path(int32_t broker, const TopicPartition& i
   return holder == nullptr ? kAnyLogDir : holder->path;
 }
 
-absl::Status DirectoryMoves::choose(const AssignmentFile& file) {
+Result<void> DirectoryMoves::choose(const AssignmentFile& file) {
   for (const auto& [id, paths] : file.log_dirs) {
     const std::vector<int32_t>& replicas = file.replicas.at(id);
     for (size_t i = 0; i < replicas.size(); ++i) {
       const auto& disks = disks_of(replicas[i]);
-      if (!disks) return status_of(disks.error());
+      if (!disks) return disks.error();
       if (disks.value().directories.size() == 1) continue;
       if (paths.size() != replicas.size()) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("Size of replicas list [", absl::StrJoin(replicas, ", "),
-                         "] is different from size of log dirs list [", absl::StrJoin(paths, ", "),
-                         "] for partition ", id.topic, "-", id.partition));
+        return input_error(absl::StrCat("Size of replicas list [", absl::StrJoin(replicas, ", "),
+                                        "] is different from size of log dirs list [",
+                                        absl::StrJoin(paths, ", "), "] for partition ", id.topic,
+                                        "-", id.partition));
       }
       if (paths[i] != kAnyLogDir) targets_[replicas[i]][id] = paths[i];
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 std::set<int32_t> DirectoryMoves::brokers() const {
@@ -84,22 +84,22 @@ std::set<int32_t> DirectoryMoves::brokers() const {
   return out;
 }
 
-absl::Status DirectoryMoves::check_paths() {
+Result<void> DirectoryMoves::check_paths() {
   for (const auto& [broker, paths] : targets_) {
     for (const auto& [id, path] : paths) {
       if (disks_of(broker).value().find(path) != nullptr) continue;
       return directory_refusal(id, broker, ErrorCode::kLogDirNotFound, path);
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status DirectoryMoves::request(Targets targets, std::chrono::milliseconds timeout) {
+Result<void> DirectoryMoves::request(Targets targets, std::chrono::milliseconds timeout) {
   for (const auto began = std::chrono::steady_clock::now();; cluster_.pool().pause()) {
     std::vector<std::string> waiting;
     for (auto& [broker, paths] : targets) {
       if (paths.empty()) continue;
-      ASSIGN_OR_RETURN(const auto codes, as_status(cluster_.directories().move(broker, paths)));
+      TRY_ASSIGN(const auto codes, cluster_.directories().move(broker, paths));
       for (const auto& [id, code] : codes) {
         if (code == ErrorCode::kReplicaNotAvailable) {
           waiting.push_back(replica_label(id, broker));
@@ -111,12 +111,13 @@ absl::Status DirectoryMoves::request(Targets targets, std::chrono::milliseconds 
         paths.erase(id);
       }
     }
-    if (waiting.empty()) return absl::OkStatus();
+    if (waiting.empty()) return {};
     const auto waited = std::chrono::steady_clock::now() - began;
     if (std::chrono::floor<std::chrono::milliseconds>(waited) < timeout) continue;
-    return absl::AbortedError(absl::StrCat("Timed out before log directory move",
-                                           waiting.size() == 1 ? "" : "s",
-                                           " could be started for: ", absl::StrJoin(waiting, ",")));
+    return tool_error(
+        absl::StrCat("Timed out before log directory move", waiting.size() == 1 ? "" : "s",
+                     " could be started for: ", absl::StrJoin(waiting, ",")),
+        kTerse);
   }
 }
 
@@ -133,7 +134,7 @@ bool DirectoryMoves::verify() {
   return is_done;
 }
 
-absl::Status DirectoryMoves::cancel(std::chrono::milliseconds timeout) {
+Result<void> DirectoryMoves::cancel(std::chrono::milliseconds timeout) {
   Targets back;
   for (const auto& [broker, paths] : targets_) {
     const client::BrokerDisks& disks = disks_of(broker).value();

@@ -10,6 +10,9 @@
 
 namespace barnabas::cli::kafka_tools {
 
+// The kind of error that kafka-reassign-partitions prints without "Error: ".
+inline constexpr ExitCode kTerse = ExitCode::kPrecondition;
+
 class DirectoryMoves {
  public:
   DirectoryMoves(WireCluster& cluster, std::ostream& out) : cluster_(cluster), out_(out) {}
@@ -18,23 +21,23 @@ class DirectoryMoves {
   std::string current_path(int32_t broker, const TopicPartition& id);
 
   // Takes the targets from the file. Ignores those on a broker with one directory.
-  absl::Status choose(const AssignmentFile& file);
+  Result<void> choose(const AssignmentFile& file);
   std::set<int32_t> brokers() const;
 
   // Fails for a path that its broker does not have.
-  absl::Status check_paths();
+  Result<void> check_paths();
   // Waits up to `timeout` for replicas that a reassignment has yet to create.
-  absl::Status start(std::chrono::milliseconds timeout) { return request(targets_, timeout); }
+  Result<void> start(std::chrono::milliseconds timeout) { return request(targets_, timeout); }
   // Prints the state of each target, or else an empty line. Returns whether none is moving.
   bool verify();
-  absl::Status cancel(std::chrono::milliseconds timeout);
+  Result<void> cancel(std::chrono::milliseconds timeout);
 
  private:
   using Targets = std::map<int32_t, client::ReplicaPaths>;
 
   // Asks each broker once. One that is not running has no directories.
   const Result<client::BrokerDisks>& disks_of(int32_t broker);
-  absl::Status request(Targets targets, std::chrono::milliseconds timeout);
+  Result<void> request(Targets targets, std::chrono::milliseconds timeout);
 
   WireCluster& cluster_;
   std::ostream& out_;

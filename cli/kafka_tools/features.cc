@@ -24,16 +24,16 @@ std::string level_text(std::string_view feature, int16_t level) {
   return level == 25 ? "4.0-IV3" : absl::StrCat("UNKNOWN ", level);
 }
 
-absl::Status describe(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> describe(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   kafka::ApiVersionsRequest request;
   request.client_software_name = "barnabas";
   request.client_software_version = "1";
-  ASSIGN_OR_RETURN(const int32_t node, arguments.narrow_or<int32_t>("node-id", 0));
-  ASSIGN_OR_RETURN(const auto answer,
-                   arguments.has("node-id")
-                       ? cluster->pool().ask_broker<kafka::ApiVersionsResponse>(node, request)
-                       : cluster->pool().ask<kafka::ApiVersionsResponse>(request));
+  TRY_ASSIGN(const int32_t node, arguments.narrow_or<int32_t>("node-id", 0));
+  TRY_ASSIGN(const auto answer,
+             as_result(arguments.has("node-id")
+                           ? cluster->pool().ask_broker<kafka::ApiVersionsResponse>(node, request)
+                           : cluster->pool().ask<kafka::ApiVersionsResponse>(request)));
   const kafka::ApiVersionsResponse& body = answer.body;
   std::map<std::string_view, int16_t> finalized;
   for (const auto& one : body.finalized_features) finalized[one.name] = one.max_version_level;
@@ -51,17 +51,16 @@ absl::Status describe(const Arguments& arguments, Streams streams) {
                                                       : absl::StrCat(body.finalized_features_epoch))
                 << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::StatusOr<std::map<std::string, int16_t>> wanted_levels(const Arguments& arguments,
-                                                             bool disable) {
+Result<std::map<std::string, int16_t>> wanted_levels(const Arguments& arguments, bool disable) {
   std::map<std::string, int16_t> levels;
   for (const char* flag : {"metadata", "release-version"}) {
     const std::optional<std::string> release = arguments.value(flag);
     if (!release.has_value()) continue;
     if (*release != "4.0" && *release != "4.0-IV3") {
-      return absl::InvalidArgumentError(
+      return input_error(
           absl::StrCat("Unsupported metadata.version ", *release,
                        ". Barnabas supports 4.0-IV3; "
                        "to finalize an upgrade of Barnabas, run: barnabas upgrade finalize"));
@@ -72,17 +71,17 @@ absl::StatusOr<std::map<std::string, int16_t>> wanted_levels(const Arguments& ar
     const std::pair<std::string, std::string> parts = absl::StrSplit(feature, '=');
     int level = 0;
     if (!disable && (!absl::SimpleAtoi(parts.second, &level) || level < 0 || level > INT16_MAX)) {
-      return absl::InvalidArgumentError(absl::StrCat("--feature takes NAME=LEVEL, not ", feature));
+      return input_error(absl::StrCat("--feature takes NAME=LEVEL, not ", feature));
     }
     levels[std::string(absl::StripAsciiWhitespace(parts.first))] = static_cast<int16_t>(level);
   }
-  if (levels.empty()) return absl::InvalidArgumentError("Give --feature or --release-version");
+  if (levels.empty()) return input_error("Give --feature or --release-version");
   return levels;
 }
 
-absl::Status update_features(const Arguments& arguments, const std::string& verb, Streams streams) {
-  ASSIGN_OR_RETURN(const auto levels, wanted_levels(arguments, verb == "disable"));
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> update_features(const Arguments& arguments, const std::string& verb, Streams streams) {
+  TRY_ASSIGN(const auto levels, wanted_levels(arguments, verb == "disable"));
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   kafka::UpdateFeaturesRequest request;
   request.validate_only = arguments.has("dry-run");
   for (const auto& [name, level] : levels) {
@@ -91,16 +90,17 @@ absl::Status update_features(const Arguments& arguments, const std::string& verb
     update.max_version_level = level;
     if (verb != "upgrade") update.upgrade_type = arguments.has("unsafe") ? 3 : 2;
   }
-  ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::UpdateFeaturesResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster->pool().ask<kafka::UpdateFeaturesResponse>(request)));
   if (error_of(answer.body) != ErrorCode::kNone) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "Could not ", verb, ": ", std::string(answer.body.error_message.value_or(""))));
+    return tool_error(absl::StrCat("Could not ", verb, ": ",
+                                   std::string(answer.body.error_message.value_or(""))));
   }
   for (const auto& [name, level] : levels) {
     streams.out << name << (request.validate_only ? " can be " : " was ") << verb << 'd'
                 << (verb == "disable" ? "" : absl::StrCat(" to ", level)) << ".\n";
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
@@ -121,9 +121,9 @@ int features(const std::vector<std::string>& words, Streams streams) {
     return call.misuse("Give describe, upgrade, downgrade or disable");
   }
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
-  const absl::Status status =
+  const Result<void> outcome =
       verb == "describe" ? describe(call, streams) : update_features(call, verb, streams);
-  return exit_code(status, streams.err);
+  return exit_code(outcome, streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

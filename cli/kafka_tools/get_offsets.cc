@@ -21,18 +21,18 @@ struct Range {
   bool has(int32_t index) const { return index >= begin && index < end; }
 };
 
-absl::StatusOr<Range> parse_range(const std::string& text) {
+Result<Range> parse_range(const std::string& text) {
   Range out;
   const size_t dash = text.find('-');
   const std::string from = text.substr(0, dash);
   if (!from.empty() && !absl::SimpleAtoi(from, &out.begin)) {
-    return absl::InvalidArgumentError(absl::StrCat("Invalid partition range: ", text));
+    return input_error(absl::StrCat("Invalid partition range: ", text));
   }
   if (dash == std::string::npos) {
     out.end = int64_t{out.begin} + 1;
   } else if (const std::string to = text.substr(dash + 1);
              !to.empty() && !absl::SimpleAtoi(to, &out.end)) {
-    return absl::InvalidArgumentError(absl::StrCat("Invalid partition range: ", text));
+    return input_error(absl::StrCat("Invalid partition range: ", text));
   }
   return out;
 }
@@ -47,30 +47,30 @@ struct Rule {
   }
 };
 
-absl::StatusOr<std::vector<Rule>> rules_of(const Arguments& arguments) {
+Result<std::vector<Rule>> rules_of(const Arguments& arguments) {
   std::vector<Rule> out;
   if (const auto text = arguments.value("topic-partitions")) {
     for (const absl::string_view piece : absl::StrSplit(*text, ',', absl::SkipWhitespace())) {
       const std::vector<std::string> parts = absl::StrSplit(piece, absl::MaxSplits(':', 1));
-      ASSIGN_OR_RETURN(auto topic, NamePattern::compile(parts[0].empty() ? ".*" : parts[0]));
+      TRY_ASSIGN(auto topic, NamePattern::compile(parts[0].empty() ? ".*" : parts[0]));
       Rule& rule = out.emplace_back(Rule{std::move(topic), {}});
       if (parts.size() < 2 || parts[1].empty()) continue;
-      ASSIGN_OR_RETURN(auto range, parse_range(parts[1]));
+      TRY_ASSIGN(auto range, parse_range(parts[1]));
       rule.partitions.push_back(range);
     }
     return out;
   }
-  ASSIGN_OR_RETURN(auto topic, NamePattern::compile(arguments.value_or("topic", ".*")));
+  TRY_ASSIGN(auto topic, NamePattern::compile(arguments.value_or("topic", ".*")));
   Rule& rule = out.emplace_back(Rule{std::move(topic), {}});
   for (const absl::string_view piece :
        absl::StrSplit(arguments.value_or("partitions", ""), ',', absl::SkipWhitespace())) {
-    ASSIGN_OR_RETURN(auto range, parse_range(std::string(piece)));
+    TRY_ASSIGN(auto range, parse_range(std::string(piece)));
     rule.partitions.push_back(range);
   }
   return out;
 }
 
-absl::StatusOr<int64_t> requested_time(const Arguments& arguments) {
+Result<int64_t> requested_time(const Arguments& arguments) {
   const std::string text = arguments.value_or("time", "latest");
   if (text == "latest") return kLatest;
   if (text == "earliest") return kEarliest;
@@ -80,17 +80,17 @@ absl::StatusOr<int64_t> requested_time(const Arguments& arguments) {
   if (text == "earliest-pending-upload") return kEarliestPendingUpload;
   int64_t when = 0;
   if (absl::SimpleAtoi(text, &when)) return when;
-  return absl::InvalidArgumentError(absl::StrCat(
+  return input_error(absl::StrCat(
       "Malformed time argument ", text,
       ". Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / "
       "-5 or latest-tiered / -6 or earliest-pending-upload, or a timestamp in ms"));
 }
 
-absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto rules, rules_of(arguments));
-  ASSIGN_OR_RETURN(const auto when, requested_time(arguments));
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
-  ASSIGN_OR_RETURN(const auto known, cluster->pool().metadata(std::nullopt));
+Result<void> run_get_offsets(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto rules, rules_of(arguments));
+  TRY_ASSIGN(const auto when, requested_time(arguments));
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
+  TRY_ASSIGN(const auto known, as_result(cluster->pool().metadata(std::nullopt)));
   std::vector<TopicPartition> meant;
   for (const auto& topic : known.body.topics) {
     const std::string name(topic.name.value_or(""));
@@ -109,9 +109,9 @@ absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
     }
   }
   if (meant.empty()) {
-    return absl::NotFoundError("Could not match any topic-partitions with the specified filters");
+    return tool_error("Could not match any topic-partitions with the specified filters");
   }
-  ASSIGN_OR_RETURN(const auto offsets, list_offsets(*cluster, meant, when));
+  TRY_ASSIGN(const auto offsets, list_offsets(*cluster, meant, when));
   // Kafka's tool sorts by this text, so partition 10 comes before partition 2.
   std::ranges::sort(meant, {}, [](const TopicPartition& id) {
     return absl::StrCat(id.topic, "-", id.partition);
@@ -121,7 +121,7 @@ absl::Status run_get_offsets(const Arguments& arguments, Streams streams) {
     if (found.offset < 0) continue;  // nothing is there
     streams.out << id.topic << ':' << id.partition << ':' << found.offset << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace

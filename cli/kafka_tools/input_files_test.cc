@@ -22,9 +22,10 @@ TEST(OffsetsCsv, ReadsWhatSpreadsheetsSave) {
            "Plan, for Monday\n\nOffset,Topic,Partition\n1200,t,0\n15,t,1\n",
            "\nWarn: Partition 0 from topic t is empty.\ng,t,0,1200\ng,t,1,15\nother,t,2,9\n",
            ",t,0,1200\n,t,1,15\n",
+           "Plan for \"g\"\ntopic;partition;offset\nt;0;1200\n# 5\" disks\nt;1;15\n",
        }) {
     const auto plan = parse_reset_plan(text);
-    ASSERT_TRUE(plan.ok()) << text << plan.status();
+    ASSERT_TRUE(plan.has_value()) << text << error_text(plan);
     EXPECT_EQ(plan->offsets_of("g"), (Offsets{{{"t", 0}, 1200}, {{"t", 1}, 15}})) << text;
   }
 }
@@ -38,13 +39,14 @@ TEST(OffsetsCsv, NamesTheLineAndTheCause) {
            {"t,4294967296,1\n", "line 1: the partition"},
            {"\"a\nb\",t,0,1\nt,0\n", "line 3: expected topic,partition,offset"},
            {"t,0,1\n\"t,1,1\n", "line 2: a quoted field"},
+           {"t,0,1\n\"g\"x,t,0,1\n\"g\",t,1,1\n", "line 2: a quoted field"},
            {"t,0,1\nt,0,2\n", "line 2: an earlier line sets t-0 to 1"},
            {"team,topic,partition,offset\ng,t,0,1\n", "line 1: the column 'team' is unknown"},
            {"group,partition,offset\ng,0,1\n", "line 1: the header needs"},
            {"# caf\xe9\n#caf\xe9,t,0,1\n", "line 2: not UTF-8"},
            {"t,0,1,replay\n", "line 1: remove the extra field 'replay'"},
        }) {
-    EXPECT_THAT(std::string(parse_reset_plan(text).status().message()), testing::StartsWith(error));
+    EXPECT_THAT(error_text(parse_reset_plan(text)), testing::StartsWith(error));
   }
 }
 
@@ -60,7 +62,7 @@ TEST(OffsetsCsv, ExportedNamesAreInertAndRoundTrip) {
     ASSERT_EQ(escape_text(field, "\n"), field) << seed;
     ASSERT_THAT(field, testing::Not(testing::ContainsRegex("^\"? *[-=+@]"))) << seed;
     const auto plan = parse_reset_plan(field + "," + csv_name("-t") + ",0,5\n");
-    ASSERT_TRUE(plan.ok()) << seed << plan.status();
+    ASSERT_TRUE(plan.has_value()) << seed << error_text(plan);
     ASSERT_EQ(plan->offsets_of(group), (Offsets{{{"-t", 0}, 5}})) << seed;
     ASSERT_EQ(plan->offsets_of("other"), Offsets()) << seed;
   }
@@ -71,7 +73,7 @@ TEST(PartitionsJson, AcceptsQuotedNumbersAndComments) {
       "// plan\n"
       R"({"version":"1","partitions":[{"topic":"t","partition":2.0,"offset":"3"}]})",
       /*with_offsets=*/true);
-  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_TRUE(read.has_value()) << error_text(read);
   ASSERT_EQ(read->size(), 1U);
   EXPECT_EQ(read->front().id, (TopicPartition{"t", 2}));
   EXPECT_EQ(read->front().offset, 3);
@@ -94,8 +96,7 @@ TEST(PartitionsJson, NamesTheLineAndTheCause) {
            {R"({"topic":"t","partition":0,"offset":2}]})", "line 3: t-0 is listed twice"},
            {std::string(100, '[') + std::string(101, ']') + "}", "line 3: the JSON is nested"},
        }) {
-    EXPECT_THAT(std::string(parse_partitions(start + rest, true).status().message()),
-                testing::StartsWith(error));
+    EXPECT_THAT(error_text(parse_partitions(start + rest, true)), testing::StartsWith(error));
   }
 }
 
@@ -106,7 +107,7 @@ TEST(PartitionsJson, ARandomEditIsReadOrNamesALine) {
     std::string text = R"({"partitions":[{"topic":"t","partition":0,"offset":1}],"version":1})";
     text.replace(random() % text.size(), random() % 3, 1, kAlphabet[random() % kAlphabet.size()]);
     const auto read = parse_partitions(text, true);
-    ASSERT_TRUE(read.ok() || std::string(read.status().message()).starts_with("line ")) << seed;
+    ASSERT_TRUE(read.has_value() || message_of(read.error()).starts_with("line ")) << seed;
   }
 }
 

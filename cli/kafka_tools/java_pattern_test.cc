@@ -26,7 +26,7 @@ TEST(JavaPattern, MatchesTheWholeTextAsJavaDoes) {
       {"a++b?|(?x) c # [", "c", " c"}};
   for (const auto& [text, yes, no] : cases) {
     const auto pattern = JavaPattern::compile(text);
-    ASSERT_TRUE(pattern.ok()) << pattern.status();
+    ASSERT_TRUE(pattern.has_value()) << error_text(pattern);
     EXPECT_TRUE(pattern->matches(yes)) << text;
     EXPECT_FALSE(pattern->matches(no)) << text;
   }
@@ -34,9 +34,9 @@ TEST(JavaPattern, MatchesTheWholeTextAsJavaDoes) {
 
 TEST(JavaPattern, RejectsWhatJavaRejects) {
   for (const char* text : {"*", "(", "[a", "[]", "a{", "\\", "\\y", "(?|a)", "(*UTF)", "[z-a]"}) {
-    EXPECT_FALSE(JavaPattern::compile(text).ok()) << text;
+    EXPECT_FALSE(JavaPattern::compile(text).has_value()) << text;
   }
-  EXPECT_FALSE(JavaPattern::compile(std::string(100'000, '[')).ok());
+  EXPECT_FALSE(JavaPattern::compile(std::string(100'000, '[')).has_value());
 }
 
 TEST(JavaPattern, QuotedTextMatchesItselfAndSplits) {
@@ -45,10 +45,10 @@ TEST(JavaPattern, QuotedTextMatchesItselfAndSplits) {
   for (int i = 0; i < 2000; ++i) {
     std::string text(1 + random() % 8, ' ');
     for (char& c : text) c = signs[random() % signs.size()];
-    const absl::Status raw = JavaPattern::compile(text).status();
-    ASSERT_TRUE(raw.ok() || std::string(raw.message()).starts_with(text));
+    const Result<void> raw = without_value(JavaPattern::compile(text));
+    ASSERT_TRUE(raw.has_value() || message_of(raw.error()).starts_with(text));
     const auto quoted = JavaPattern::compile("\\Q" + text + "\\E");
-    ASSERT_TRUE(quoted.ok() && quoted->matches(text)) << text;
+    ASSERT_TRUE(quoted.has_value() && quoted->matches(text)) << text;
     ASSERT_EQ(*quoted->split("x" + text + "y"), (std::vector<std::string>{"x", "y"}));
   }
 }

@@ -14,21 +14,21 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::StatusOr<std::vector<TopicPartition>> meant(const Arguments& arguments) {
+Result<std::vector<TopicPartition>> meant(const Arguments& arguments) {
   std::vector<TopicPartition> out;
   if (const auto file = arguments.value("path-to-json-file")) {
-    ASSIGN_OR_RETURN(const auto named, read_partitions(*file, /*with_offsets=*/false));
+    TRY_ASSIGN(const auto named, read_partitions(*file, /*with_offsets=*/false));
     for (const NamedPartition& each : named) out.push_back(each.id);
   } else if (const auto topic = arguments.value("topic")) {
-    ASSIGN_OR_RETURN(const auto index, arguments.narrow_or<int32_t>("partition", 0));
+    TRY_ASSIGN(const auto index, arguments.narrow_or<int32_t>("partition", 0));
     out.emplace_back(*topic, index);
   }
   return out;
 }
 
-absl::Status run_leader_election(const Arguments& arguments, bool unclean, Streams streams) {
-  ASSIGN_OR_RETURN(const auto partitions, meant(arguments));
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> run_leader_election(const Arguments& arguments, bool unclean, Streams streams) {
+  TRY_ASSIGN(const auto partitions, meant(arguments));
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   kafka::ElectLeadersRequest request;
   request.election_type = unclean ? 1 : 0;
   request.timeout_ms = 30'000;
@@ -41,8 +41,9 @@ absl::Status run_leader_election(const Arguments& arguments, bool unclean, Strea
       each.partitions = {index};
     }
   }
-  ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::ElectLeadersResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(answer.body), std::nullopt));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster->pool().ask<kafka::ElectLeadersResponse>(request)));
+  TRY(check_code(error_of(answer.body), std::nullopt));
   std::vector<std::string> done, needless;
   std::map<std::string, std::string> failed;
   for (const auto& topic : answer.body.replica_election_results) {
@@ -71,8 +72,8 @@ absl::Status run_leader_election(const Arguments& arguments, bool unclean, Strea
     streams.out << "Error completing leader election (" << kind << ") for partition: " << name
                 << ": " << why << '\n';
   }
-  if (failed.empty()) return absl::OkStatus();
-  return absl::AbortedError(absl::StrCat(failed.size(), " replica(s) could not be elected"));
+  if (failed.empty()) return {};
+  return tool_error(absl::StrCat(failed.size(), " replica(s) could not be elected"));
 }
 
 }  // namespace

@@ -35,21 +35,20 @@ Json directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult&
   return {{"partitions", std::move(partitions)}, {"error", error}, {"logDir", in.log_dir}};
 }
 
-absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> run_log_dirs(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   std::set<int32_t> known, brokers, missing;
   for (const client::Node& node : cluster->pool().nodes()) known.insert(node.id);
   for (const absl::string_view word :
        absl::StrSplit(arguments.value_or("broker-list", ""), ',', absl::SkipEmpty())) {
     int32_t id = 0;
     if (!absl::SimpleAtoi(word, &id)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("--broker-list: ", word, " is not a broker's id"));
+      return input_error(absl::StrCat("--broker-list: ", word, " is not a broker's id"));
     }
     (known.contains(id) ? brokers : missing).insert(id);
   }
   if (!missing.empty()) {
-    return absl::NotFoundError(absl::StrCat(
+    return tool_error(absl::StrCat(
         "ERROR: The given brokers do not exist from --broker-list: ", absl::StrJoin(missing, ","),
         ". Current existent brokers: ", absl::StrJoin(known, ",")));
   }
@@ -61,9 +60,10 @@ absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   streams.out << "Querying brokers for log directories information\n";
   std::vector<Json> answers;
   for (const int32_t broker : brokers) {
-    ASSIGN_OR_RETURN(const auto answer,
-                     cluster->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request));
-    RETURN_IF_ERROR(error_status(error_of(answer.body), std::nullopt));
+    TRY_ASSIGN(
+        const auto answer,
+        as_result(cluster->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request)));
+    TRY(check_code(error_of(answer.body), std::nullopt));
     std::vector<Json> directories;
     for (const auto& directory : answer.body.results) {
       directories.push_back(directory_json(directory, topics));
@@ -73,7 +73,7 @@ absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   streams.out << "Received log directory information from brokers " << absl::StrJoin(brokers, ",")
               << '\n'
               << json_text({{"brokers", std::move(answers)}, {"version", 1}}) << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace

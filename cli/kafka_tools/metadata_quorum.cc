@@ -26,19 +26,19 @@ constexpr char kMetadataQuorumPurpose[] =
     "Manage the controller quorum: describe --status | --replication, add-controller or "
     "remove-controller.";
 
-absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluster) {
+Result<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluster) {
   kafka::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = kMetadataTopic;
   topic.partitions.emplace_back().partition_index = 0;
-  ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<DescribeQuorumResponse>(request));
+  TRY_ASSIGN(auto answer, as_result(cluster.pool().ask<DescribeQuorumResponse>(request)));
   const DescribeQuorumResponse& body = answer.body;
-  RETURN_IF_ERROR(error_status(error_of(body), body.error_message));
+  TRY(check_code(error_of(body), body.error_message));
   if (body.topics.size() != 1 || body.topics[0].partitions.size() != 1) {
-    return absl::DataLossError("the response does not describe exactly one partition");
+    return tool_error("the response does not describe exactly one partition");
   }
   const QuorumPartition& quorum = body.topics[0].partitions[0];
-  RETURN_IF_ERROR(error_status(error_of(quorum), quorum.error_message));
+  TRY(check_code(error_of(quorum), quorum.error_message));
   return answer;
 }
 
@@ -78,9 +78,9 @@ std::map<int32_t, std::string> endpoints_of(const DescribeQuorumResponse& answer
   return out;
 }
 
-absl::Status print_status(WireCluster& cluster, const DescribeQuorumResponse& answer,
+Result<void> print_status(WireCluster& cluster, const DescribeQuorumResponse& answer,
                           const QuorumPartition& quorum, const Replica& leader, Streams streams) {
-  ASSIGN_OR_RETURN(const auto metadata, cluster.pool().metadata(std::vector<std::string>{}));
+  TRY_ASSIGN(const auto metadata, as_result(cluster.pool().metadata(std::vector<std::string>{})));
   const Replica& last = *std::min_element(
       quorum.current_voters.begin(), quorum.current_voters.end(),
       [](auto& one, auto& other) { return one.log_end_offset < other.log_end_offset; });
@@ -99,7 +99,7 @@ absl::Status print_status(WireCluster& cluster, const DescribeQuorumResponse& an
               << "\nMaxFollowerLagTimeMs:   " << behind_ms
               << "\nCurrentVoters:          " << replicas_text(quorum.current_voters, endpoints)
               << "\nCurrentObservers:       " << replicas_text(quorum.observers, endpoints) << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
 void print_replication(const QuorumPartition& quorum, const Replica& leader, bool human_readable,
@@ -127,17 +127,17 @@ void print_replication(const QuorumPartition& quorum, const Replica& leader, boo
   print_tabbed(streams.out, rows);
 }
 
-absl::Status print_quorum(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
-  ASSIGN_OR_RETURN(const auto answer, ask(*cluster));
+Result<void> print_quorum(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
+  TRY_ASSIGN(const auto answer, ask(*cluster));
   const QuorumPartition& quorum = answer.body.topics[0].partitions[0];
   const Replica* leader = leader_of(quorum);
-  if (leader == nullptr) return absl::UnavailableError("The quorum has no leader.");
+  if (leader == nullptr) return tool_error("The quorum has no leader.");
   if (arguments.has("status")) {
     return print_status(*cluster, answer.body, quorum, *leader, streams);
   }
   print_replication(quorum, *leader, arguments.has("human-readable"), streams);
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ QuotaTargets quota_targets(const Arguments& arguments, const std::vector<std::st
   return targets;
 }
 
-absl::Status describe_quotas(WireCluster& cluster, const QuotaTargets& targets, Streams streams) {
+Result<void> describe_quotas(WireCluster& cluster, const QuotaTargets& targets, Streams streams) {
   enum Match : int8_t { kThisName, kTheDefault, kEveryName };
   kafka::DescribeClientQuotasRequest request;
   request.strict = true;
@@ -86,16 +86,16 @@ absl::Status describe_quotas(WireCluster& cluster, const QuotaTargets& targets, 
                                                    : kEveryName;
     component.match = target.name;
   }
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().ask<kafka::DescribeClientQuotasResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::DescribeClientQuotasResponse>(request)));
   if (error_of(answer.body) != ErrorCode::kNone || !answer.body.entries.has_value()) {
-    return absl::InternalError(exception(error_of(answer.body), answer.body.error_message));
+    return code_error(error_of(answer.body), answer.body.error_message);
   }
   for (const auto& entry : *answer.body.entries) streams.out << quota_line(entry) << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
+Result<void> alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
                           const std::map<std::string, std::string>& additions,
                           const std::vector<std::string>& removals, Streams streams) {
   kafka::AlterClientQuotasRequest request;
@@ -110,7 +110,7 @@ absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
     op.key = key;
     // The value is not shown: it may be a password that was meant for a credential.
     if (!absl::SimpleAtod(text, &op.value)) {
-      return absl::InvalidArgumentError(
+      return input_error(
           absl::StrCat("The value of the quota ", escape_text(key), " is not a number"));
     }
   }
@@ -119,10 +119,10 @@ absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
     op.key = key;
     op.remove = true;
   }
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().ask<kafka::AlterClientQuotasResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::AlterClientQuotasResponse>(request)));
   for (const auto& result : answer.body.entries) {
-    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+    TRY(check_code(error_of(result), result.error_message));
   }
   const QuotaTarget& first = targets.front();
   if (first.name.has_value()) {
@@ -131,7 +131,7 @@ absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
   } else {
     streams.out << "Completed updating default config for " << first.type << " in the cluster.\n";
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

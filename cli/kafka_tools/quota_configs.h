@@ -22,8 +22,8 @@ using QuotaTargets = std::vector<QuotaTarget>;
 // command is about something else.
 QuotaTargets quota_targets(const Arguments& arguments, const std::vector<std::string>& words);
 
-absl::Status describe_quotas(WireCluster& cluster, const QuotaTargets& targets, Streams streams);
-absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
+Result<void> describe_quotas(WireCluster& cluster, const QuotaTargets& targets, Streams streams);
+Result<void> alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
                           const std::map<std::string, std::string>& additions,
                           const std::vector<std::string>& removals, Streams streams);
 

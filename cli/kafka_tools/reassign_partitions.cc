@@ -10,7 +10,6 @@
 #include "cli/kafka_tools/framework/json_input.h"
 #include "cli/kafka_tools/reassignments.h"
 #include "cli/output/json_text.h"
-#include "common/status.h"
 #include "controller/plan/planner.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -46,24 +45,24 @@ class ReassignTool {
   ReassignTool(WireCluster& cluster, const Arguments& arguments, std::ostream& out)
       : cluster_(cluster), arguments_(arguments), out_(out) {}
 
-  absl::Status run() {
+  Result<void> run() {
     if (arguments_.has("generate")) return generate();
-    ASSIGN_OR_RETURN(active_, active_reassignments(cluster_));
+    TRY_ASSIGN(active_, active_reassignments(cluster_));
     if (arguments_.has("list")) return list();
-    ASSIGN_OR_RETURN(const AssignmentFile file,
-                     read_assignments(arguments_.value_or("reassignment-json-file", "")));
+    TRY_ASSIGN(const AssignmentFile file,
+               read_assignments(arguments_.value_or("reassignment-json-file", "")));
     targets_ = file.replicas;
-    RETURN_IF_ERROR(directories_.choose(file));
-    ASSIGN_OR_RETURN(const int64_t timeout_ms, arguments_.number_or("timeout", timeout_.count()));
+    TRY(directories_.choose(file));
+    TRY_ASSIGN(const int64_t timeout_ms, arguments_.number_or("timeout", timeout_.count()));
     timeout_ = std::chrono::milliseconds(timeout_ms);
     for (const auto& [id, replicas] : targets_) topics_.insert(id.topic);
-    ASSIGN_OR_RETURN(current_, current_assignments(cluster_, topics_));
+    TRY_ASSIGN(current_, current_assignments(cluster_, topics_));
     if (arguments_.has("execute")) return execute();
     return arguments_.has("verify") ? verify() : cancel();
   }
 
  private:
-  absl::Status list() {
+  Result<void> list() {
     out_ << (active_.empty() ? "No partition reassignments found.\n"
                              : "Current partition reassignments:\n");
     for (const auto& [id, move] : active_) {
@@ -72,10 +71,10 @@ class ReassignTool {
       if (!move.removing.empty()) out_ << " removing: " << absl::StrJoin(move.removing, ",") << '.';
       out_ << '\n';
     }
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::StatusOr<std::map<int32_t, plan::Broker>> listed_brokers() {
+  Result<std::map<int32_t, plan::Broker>> listed_brokers() {
     std::map<int32_t, plan::Broker> out;
     const std::vector<client::Node> nodes = cluster_.pool().nodes();
     const std::string list = arguments_.value_or("broker-list", "");
@@ -85,30 +84,28 @@ class ReassignTool {
       const bool is_number = absl::SimpleAtoi(word, &id);
       const auto node = absl::c_find_if(nodes, [&](const auto& one) { return one.id == id; });
       if (!is_number || node == nodes.end()) {
-        return absl::InvalidArgumentError(absl::StrCat("Unknown broker id ", word));
+        return input_error(absl::StrCat("Unknown broker id ", word));
       }
       const std::string rack = arguments_.has("disable-rack-aware") ? "" : node->rack.value_or("");
       with_rack += rack.empty() ? 0 : 1;
       if (!out.try_emplace(id, plan::Broker{BrokerId{id}, rack}).second) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("Broker list contains duplicate entries: [", id, "]"));
+        return input_error(absl::StrCat("Broker list contains duplicate entries: [", id, "]"));
       }
     }
     if (with_rack == 0 || with_rack == out.size()) return out;
-    return absl::InvalidArgumentError(
+    return input_error(
         "Not all brokers have rack information. Use --disable-rack-aware to ignore racks.");
   }
 
   // Unlike Kafka's tool, this keeps replicas where they are as far as balance allows.
-  absl::Status generate() {
-    ASSIGN_OR_RETURN(topics_,
-                     read_topic_names(arguments_.value_or("topics-to-move-json-file", "")));
-    ASSIGN_OR_RETURN(current_, current_assignments(cluster_, topics_));
+  Result<void> generate() {
+    TRY_ASSIGN(topics_, read_topic_names(arguments_.value_or("topics-to-move-json-file", "")));
+    TRY_ASSIGN(current_, current_assignments(cluster_, topics_));
     for (const std::string& topic : topics_) {
       if (current_.contains({topic, 0})) continue;
-      return absl::NotFoundError(absl::StrCat("Topic ", topic, " not found."));
+      return tool_error(absl::StrCat("Topic ", topic, " not found."));
     }
-    ASSIGN_OR_RETURN(auto brokers, listed_brokers());
+    TRY_ASSIGN(auto brokers, listed_brokers());
     plan::Layout layout;
     std::vector<TopicPartition> listed;
     uint32_t topic_number = 0;
@@ -124,9 +121,8 @@ class ReassignTool {
     for (const auto& [id, broker] : brokers) layout.brokers.push_back(broker);
     const plan::Plan plan = plan::plan_balance(layout, /*ignored_bytes=*/0);
     if (!plan.stranded.empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(dashed(listed[plan.stranded.front()]),
-                       " has more replicas than --broker-list has brokers."));
+      return input_error(absl::StrCat(dashed(listed[plan.stranded.front()]),
+                                      " has more replicas than --broker-list has brokers."));
     }
     Assignments proposed = current_;
     for (const plan::Move& move : plan.moves) {
@@ -137,59 +133,59 @@ class ReassignTool {
          << assignment_json(current_, &directories_)
          << "\n\nProposed partition reassignment configuration\n"
          << assignment_json(proposed) << '\n';
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status execute() {
-    ASSIGN_OR_RETURN(const int64_t throttle, arguments_.number_or("throttle", -1));
-    ASSIGN_OR_RETURN(const int64_t disk_throttle,
-                     arguments_.number_or("replica-alter-log-dirs-throttle", -1));
+  Result<void> execute() {
+    TRY_ASSIGN(const int64_t throttle, arguments_.number_or("throttle", -1));
+    TRY_ASSIGN(const int64_t disk_throttle,
+               arguments_.number_or("replica-alter-log-dirs-throttle", -1));
     if (targets_.empty()) {
-      return absl::InvalidArgumentError("Partition reassignment list cannot be empty");
+      return input_error("Partition reassignment list cannot be empty");
     }
     if (!active_.empty() && !arguments_.has("additional")) {
-      return absl::AbortedError(
+      return tool_error(
           "Cannot execute because there is an existing partition assignment. Use --additional to "
-          "add to it, or to change its throttle.");
+          "add to it, or to change its throttle.",
+          kTerse);
     }
     const std::set<int32_t> running = running_brokers();
     Assignments rollback;
     for (const auto& [id, replicas] : targets_) {
-      if (!current_.contains(id))
-        return absl::NotFoundError("Unable to find partition: " + dashed(id));
+      if (!current_.contains(id)) return tool_error("Unable to find partition: " + dashed(id));
       rollback[id] = current_[id];
       for (const int32_t broker : replicas) {
         if (running.contains(broker)) continue;
-        return absl::NotFoundError(absl::StrCat("Unknown broker id ", broker));
+        return tool_error(absl::StrCat("Unknown broker id ", broker));
       }
     }
-    RETURN_IF_ERROR(directories_.check_paths());
+    TRY(directories_.check_paths());
     out_ << "Current partition replica assignment\n\n"
          << assignment_json(rollback, &directories_)
          << "\n\nSave this to use as the --reassignment-json-file option during rollback\n";
-    RETURN_IF_ERROR(apply_throttles(throttle, disk_throttle));
-    RETURN_IF_ERROR(alter(targets_, "Error reassigning partition(s):"));
+    TRY(apply_throttles(throttle, disk_throttle));
+    TRY(alter(targets_, "Error reassigning partition(s):"));
     out_ << "Successfully started partition reassignment" << plural_s(targets_.size()) << " for "
          << dashed_list(targets_) << '\n';
     return directories_.start(timeout_);
   }
 
-  absl::Status apply_throttles(int64_t brokers, int64_t disks) {
-    if (brokers < 0 && disks < 0) return absl::OkStatus();
+  Result<void> apply_throttles(int64_t brokers, int64_t disks) {
+    if (brokers < 0 && disks < 0) return {};
     out_ << "Warning: You must run --verify periodically, until the reassignment completes, to "
             "ensure the throttle is removed.\n";
     if (brokers >= 0) {
-      RETURN_IF_ERROR(set_throttles(cluster_, active_, current_, targets_, brokers));
+      TRY(set_throttles(cluster_, active_, current_, targets_, brokers));
       out_ << "The inter-broker throttle limit was set to " << brokers << " B/s\n";
     }
     if (disks >= 0) {
-      RETURN_IF_ERROR(set_log_dir_throttles(cluster_, directories_.brokers(), disks));
+      TRY(set_log_dir_throttles(cluster_, directories_.brokers(), disks));
       out_ << "The replica-alter-dir throttle limit was set to " << disks << " B/s\n";
     }
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status verify() {
+  Result<void> verify() {
     out_ << "Status of partition reassignment:\n";
     for (const auto& [id, target] : targets_) {
       if (active_.contains(id)) {
@@ -202,17 +198,17 @@ class ReassignTool {
              << absl::StrJoin(target, ",") << ".\n";
       }
     }
-    return directories_.verify() && active_.empty() ? remove_throttles() : absl::OkStatus();
+    return directories_.verify() && active_.empty() ? remove_throttles() : Result<void>();
   }
 
-  absl::Status cancel() {
+  Result<void> cancel() {
     // First, because a cancelled reassignment removes its new replicas.
-    RETURN_IF_ERROR(directories_.cancel(timeout_));
+    TRY(directories_.cancel(timeout_));
     Assignments cancelled;
     for (const auto& [id, target] : targets_) {
       if (active_.contains(id)) cancelled[id] = {};
     }
-    RETURN_IF_ERROR(alter(cancelled, "Error cancelling partition reassignments for:"));
+    TRY(alter(cancelled, "Error cancelling partition reassignments for:"));
     if (cancelled.empty()) {
       out_ << "None of the specified partition reassignments are active.\n";
     } else {
@@ -222,16 +218,15 @@ class ReassignTool {
     return remove_throttles();
   }
 
-  absl::Status alter(const Assignments& targets, std::string headline) {
+  Result<void> alter(const Assignments& targets, std::string headline) {
     const bool allow_factor_change = !arguments_.has("disallow-replication-factor-change");
-    ASSIGN_OR_RETURN(const auto refused,
-                     alter_reassignments(cluster_, targets, allow_factor_change));
+    TRY_ASSIGN(const auto refused, alter_reassignments(cluster_, targets, allow_factor_change));
     for (const auto& [id, why] : refused) absl::StrAppend(&headline, "\n", dashed(id), ": ", why);
-    return refused.empty() ? absl::OkStatus() : absl::AbortedError(headline);
+    return refused.empty() ? Result<void>() : tool_error(headline, kTerse);
   }
 
-  absl::Status remove_throttles() {
-    if (arguments_.has("preserve-throttles")) return absl::OkStatus();
+  Result<void> remove_throttles() {
+    if (arguments_.has("preserve-throttles")) return {};
     std::set<int32_t> brokers = running_brokers();
     for (const auto& [id, target] : targets_) brokers.insert(target.begin(), target.end());
     out_ << "Clearing broker-level throttles on broker" << plural_s(brokers.size()) << ' '
@@ -301,11 +296,12 @@ int reassign_partitions(const std::vector<std::string>& words, Streams streams) 
   if (const auto code = call.read(words)) return *code;
   if (const std::string wrong = reassign_misuse(call); !wrong.empty()) return call.misuse(wrong);
   const auto cluster = find_cluster(call);
-  const absl::Status status =
-      cluster.ok() ? ReassignTool(**cluster, call, streams.out).run() : cluster.status();
-  if (status.ok()) return 0;
+  const Result<void> outcome =
+      cluster ? ReassignTool(**cluster, call, streams.out).run() : cluster.error();
+  if (outcome) return 0;
   // Kafka's tool prints its errors on stdout, and refusals without a prefix.
-  streams.out << (absl::IsAborted(status) ? "" : "Error: ") << status.message() << '\n';
+  streams.out << (outcome.error().exit == kTerse && outcome.error().tried.empty() ? "" : "Error: ")
+              << message_of(outcome.error()) << '\n';
   return 1;
 }
 

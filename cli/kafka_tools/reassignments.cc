@@ -20,7 +20,7 @@ constexpr size_t kReassignmentsPerRequest = 5000;
 using ThrottleChanges = std::map<std::pair<metadata::ResourceType, std::string>,
                                  std::map<std::string, std::optional<std::string>>>;
 
-absl::Status first_error(const kafka::IncrementalAlterConfigsResponse& response) {
+Result<void> first_error(const kafka::IncrementalAlterConfigsResponse& response) {
   for (const auto& result : response.responses) {
     const auto error = error_of(result);
     // A deleted topic or a removed broker has no throttle.
@@ -28,13 +28,13 @@ absl::Status first_error(const kafka::IncrementalAlterConfigsResponse& response)
         error == ErrorCode::kBrokerIdNotRegistered) {
       continue;
     }
-    return absl::InternalError(exception(error_of(result), result.error_message));
+    return code_error(error_of(result), result.error_message);
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // A broker's settings can only be sent to that broker, so one that is down is skipped.
-absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& changes) {
+Result<void> change_throttles(WireCluster& cluster, const ThrottleChanges& changes) {
   using Response = kafka::IncrementalAlterConfigsResponse;
   std::set<int32_t> running;
   for (const client::Node& node : cluster.pool().nodes()) running.insert(node.id);
@@ -57,12 +57,12 @@ absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& chang
     }
   }
   for (const auto& [broker, request] : by_broker) {
-    ASSIGN_OR_RETURN(const auto answer, broker.has_value()
-                                            ? cluster.pool().ask_broker<Response>(*broker, request)
-                                            : cluster.pool().ask<Response>(request));
-    RETURN_IF_ERROR(first_error(answer.body));
+    TRY_ASSIGN(const auto answer,
+               as_result(broker.has_value() ? cluster.pool().ask_broker<Response>(*broker, request)
+                                            : cluster.pool().ask<Response>(request)));
+    TRY(first_error(answer.body));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 std::vector<int32_t> ids_not_in(std::vector<int32_t> ids, const std::vector<int32_t>& others) {
@@ -72,13 +72,13 @@ std::vector<int32_t> ids_not_in(std::vector<int32_t> ids, const std::vector<int3
 
 }  // namespace
 
-absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster, int32_t timeout_ms) {
+Result<ActiveReassignments> active_reassignments(WireCluster& cluster, int32_t timeout_ms) {
   kafka::ListPartitionReassignmentsRequest request;
   request.timeout_ms = timeout_ms;
   request.topics.reset();
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().ask<kafka::ListPartitionReassignmentsResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::ListPartitionReassignmentsResponse>(request)));
+  TRY(check_code(error_of(answer.body), answer.body.error_message));
   ActiveReassignments out;
   for (const auto& topic : answer.body.topics) {
     for (const auto& partition : topic.partitions) {
@@ -89,16 +89,15 @@ absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster, i
   return out;
 }
 
-absl::StatusOr<Assignments> current_assignments(WireCluster& cluster,
-                                                const std::set<std::string>& topics) {
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().metadata(std::vector(topics.begin(), topics.end())));
+Result<Assignments> current_assignments(WireCluster& cluster, const std::set<std::string>& topics) {
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().metadata(std::vector(topics.begin(), topics.end()))));
   Assignments out;
   for (const auto& topic : answer.body.topics) {
     const auto error = error_of(topic);
     if (error == ErrorCode::kUnknownTopicOrPartition) continue;
     if (error != ErrorCode::kNone) {
-      return absl::InternalError(exception(error_of(topic), std::nullopt));
+      return code_error(error_of(topic), std::nullopt);
     }
     for (const auto& partition : topic.partitions) {
       out[{std::string(topic.name.value_or("")), partition.partition_index}] =
@@ -108,8 +107,9 @@ absl::StatusOr<Assignments> current_assignments(WireCluster& cluster,
   return out;
 }
 
-absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
-    WireCluster& cluster, const Assignments& targets, bool allow_factor_change) {
+Result<std::map<TopicPartition, std::string>> alter_reassignments(WireCluster& cluster,
+                                                                  const Assignments& targets,
+                                                                  bool allow_factor_change) {
   std::map<TopicPartition, std::string> refused;
   for (auto next = targets.begin(); next != targets.end();) {
     kafka::AlterPartitionReassignmentsRequest request;
@@ -118,9 +118,9 @@ absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
       auto& partition = client::element_for(request.topics, next->first);
       if (!next->second.empty()) partition.replicas = next->second;
     }
-    ASSIGN_OR_RETURN(const auto answer,
-                     cluster.pool().ask<kafka::AlterPartitionReassignmentsResponse>(request));
-    RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+    TRY_ASSIGN(const auto answer,
+               as_result(cluster.pool().ask<kafka::AlterPartitionReassignmentsResponse>(request)));
+    TRY(check_code(error_of(answer.body), answer.body.error_message));
     for (const auto& topic : answer.body.responses) {
       for (const auto& partition : topic.partitions) {
         if (error_of(partition) == ErrorCode::kNone) continue;
@@ -132,7 +132,7 @@ absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
   return refused;
 }
 
-absl::Status set_throttles(WireCluster& cluster, const ActiveReassignments& active,
+Result<void> set_throttles(WireCluster& cluster, const ActiveReassignments& active,
                            const Assignments& current, const Assignments& targets, int64_t rate) {
   Assignments sources;
   Assignments destinations;
@@ -161,7 +161,7 @@ absl::Status set_throttles(WireCluster& cluster, const ActiveReassignments& acti
   return change_throttles(cluster, changes);
 }
 
-absl::Status set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+Result<void> set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
                                    int64_t rate) {
   ThrottleChanges changes;
   for (const int32_t broker : brokers) {
@@ -171,7 +171,7 @@ absl::Status set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>
   return change_throttles(cluster, changes);
 }
 
-absl::Status clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+Result<void> clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
                              const std::set<std::string>& topics) {
   ThrottleChanges changes;
   for (const int32_t broker : brokers) {

@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -24,23 +22,22 @@ struct ActiveReassignment {
 };
 using ActiveReassignments = std::map<TopicPartition, ActiveReassignment>;
 
-absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster,
-                                                         int32_t timeout_ms = 30'000);
+Result<ActiveReassignments> active_reassignments(WireCluster& cluster, int32_t timeout_ms = 30'000);
 
 // Leaves out topics that do not exist.
-absl::StatusOr<Assignments> current_assignments(WireCluster& cluster,
-                                                const std::set<std::string>& topics);
+Result<Assignments> current_assignments(WireCluster& cluster, const std::set<std::string>& topics);
 
 // Empty replicas cancel a move. Returns the error message of each partition that was refused.
-absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
-    WireCluster& cluster, const Assignments& targets, bool allow_factor_change);
+Result<std::map<TopicPartition, std::string>> alter_reassignments(WireCluster& cluster,
+                                                                  const Assignments& targets,
+                                                                  bool allow_factor_change);
 
 // Throttles the active moves and those from `current` to `targets`.
-absl::Status set_throttles(WireCluster& cluster, const ActiveReassignments& active,
+Result<void> set_throttles(WireCluster& cluster, const ActiveReassignments& active,
                            const Assignments& current, const Assignments& targets, int64_t rate);
-absl::Status set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+Result<void> set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
                                    int64_t rate);
-absl::Status clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+Result<void> clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
                              const std::set<std::string>& topics);
 
 }  // namespace barnabas::cli::kafka_tools

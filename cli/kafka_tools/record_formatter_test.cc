@@ -36,9 +36,9 @@ std::string group_key() {
 std::string print(std::string_view formatter, std::optional<std::string_view> key,
                   std::optional<std::string_view> value) {
   const auto found = find_record_formatter(formatter);
-  if (!found.ok() || *found == nullptr) return "no formatter";
+  if (!found || *found == nullptr) return "no formatter";
   const auto text = (*found)(key, value);
-  return text.ok() ? *text : "damaged";
+  return text ? *text : "damaged";
 }
 
 constexpr char kOffsets[] = "org.apache.kafka.tools.consumer.OffsetsMessageFormatter";
@@ -95,7 +95,7 @@ TEST(RecordFormatter, PrintsWhatIsDeletedAndNothingOfAnotherKind) {
   EXPECT_EQ(print(kOffsets, group_key(), std::nullopt), "");
   EXPECT_EQ(print(kOffsets, std::nullopt, "value"), "");
   EXPECT_EQ(print(kOffsets, offset_key(1), "nonsense"), "damaged");
-  EXPECT_FALSE(find_record_formatter("com.example.Formatter").ok());
+  EXPECT_FALSE(find_record_formatter("com.example.Formatter").has_value());
 }
 
 }  // namespace

@@ -39,15 +39,15 @@ struct Topic {
   int64_t min_in_sync = 1;
 };
 
-absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& names,
+Result<void> add_pages(WireCluster& cluster, const std::vector<std::string>& names,
                        int32_t page_size, std::map<std::string, Topic>& topics) {
   kafka::DescribeTopicPartitionsRequest request;
   request.response_partition_limit = page_size;
   for (const std::string& name : names) request.topics.emplace_back().name = name;
   std::string at;  // what the cursor borrows
   for (;;) {
-    ASSIGN_OR_RETURN(const auto answer,
-                     cluster.pool().ask<kafka::DescribeTopicPartitionsResponse>(request));
+    TRY_ASSIGN(const auto answer,
+               as_result(cluster.pool().ask<kafka::DescribeTopicPartitionsResponse>(request)));
     for (const auto& in : answer.body.topics) {
       if (error_of(in) != ErrorCode::kNone) continue;  // deleted in between
       Topic& topic = topics[std::string(in.name.value_or(""))];
@@ -58,7 +58,7 @@ absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& nam
             partition.eligible_leader_replicas, partition.last_known_elr};
       }
     }
-    if (!answer.body.next_cursor.has_value()) return absl::OkStatus();
+    if (!answer.body.next_cursor.has_value()) return {};
     at = std::string(answer.body.next_cursor->topic_name);
     kafka::DescribeTopicPartitionsRequest::Cursor cursor;
     cursor.topic_name = at;
@@ -68,9 +68,9 @@ absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& nam
   }
 }
 
-absl::Status add_from_metadata(WireCluster& cluster, const std::vector<std::string>& names,
+Result<void> add_from_metadata(WireCluster& cluster, const std::vector<std::string>& names,
                                std::map<std::string, Topic>& topics) {
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(names));
+  TRY_ASSIGN(const auto answer, as_result(cluster.pool().metadata(names)));
   for (const auto& in : answer.body.topics) {
     if (error_of(in) != ErrorCode::kNone) continue;
     Topic& topic = topics[std::string(in.name.value_or(""))];
@@ -80,10 +80,10 @@ absl::Status add_from_metadata(WireCluster& cluster, const std::vector<std::stri
           partition.leader_id, partition.replica_nodes, partition.isr_nodes, {}, {}};
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status add_settings(WireCluster& cluster, bool required,
+Result<void> add_settings(WireCluster& cluster, bool required,
                           std::map<std::string, Topic>& topics) {
   kafka::DescribeConfigsRequest request;
   for (const auto& [name, topic] : topics) {
@@ -92,24 +92,25 @@ absl::Status add_settings(WireCluster& cluster, bool required,
     resource.resource_name = name;
     resource.configuration_keys.reset();
   }
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DescribeConfigsResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::DescribeConfigsResponse>(request)));
   for (const auto& result : answer.body.results) {
     const auto found = topics.find(std::string(result.resource_name));
     if (required && error_of(result) != ErrorCode::kUnknownTopicOrPartition) {
-      RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+      TRY(check_code(error_of(result), result.error_message));
     }
     if (found == topics.end() || error_of(result) != ErrorCode::kNone) continue;
     for (const auto& config : result.configs) {
       const std::string value(config.value.value_or(""));
       if (config.name == "min.insync.replicas" &&
           !absl::SimpleAtoi(value, &found->second.min_in_sync)) {
-        return absl::DataLossError("min.insync.replicas is not a number in the broker's response");
+        return tool_error("min.insync.replicas is not a number in the broker's response");
       }
       if (config.config_source == kDefaultConfig) continue;
       found->second.settings.emplace_back(std::string(config.name), value);
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // Only a partition with a replica outside the ISR can be moving. The moves are optional: the user
@@ -183,11 +184,10 @@ std::optional<std::string> described_topic_id(const Arguments& arguments) {
   return arguments.value("topic-id");
 }
 
-absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
-                                                     const Arguments& arguments) {
+Result<std::vector<std::string>> topic_names(WireCluster& cluster, const Arguments& arguments) {
   const auto pattern = arguments.value("topic");
-  ASSIGN_OR_RETURN(NamePattern compiled, NamePattern::compile(pattern.value_or(".*")));
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(std::nullopt));
+  TRY_ASSIGN(NamePattern compiled, NamePattern::compile(pattern.value_or(".*")));
+  TRY_ASSIGN(const auto answer, as_result(cluster.pool().metadata(std::nullopt)));
   const std::optional<std::string> id = described_topic_id(arguments);
   std::vector<std::string> out;
   for (const auto& topic : answer.body.topics) {
@@ -200,28 +200,28 @@ absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
     }
   }
   if (out.empty() && id.has_value() && !arguments.has("if-exists")) {
-    return absl::NotFoundError(absl::StrCat("TopicId '", *id, "' does not exist as expected"));
+    return tool_error(absl::StrCat("TopicId '", *id, "' does not exist as expected"));
   }
   std::sort(out.begin(), out.end());
   return out;
 }
 
-absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
+Result<void> describe_topics(WireCluster& cluster, const Arguments& arguments,
                              const std::vector<std::string>& names, Streams streams) {
-  if (names.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto page,
-                   arguments.narrow_or<int32_t>("partition-size-limit-per-response", 2000));
+  if (names.empty()) return {};
+  TRY_ASSIGN(const auto page,
+             arguments.narrow_or<int32_t>("partition-size-limit-per-response", 2000));
   std::map<std::string, Topic> topics;
-  absl::Status status = add_pages(cluster, names, page, topics);
-  if (status.code() == absl::StatusCode::kUnimplemented) {
-    status = add_from_metadata(cluster, names, topics);
+  Result<void> outcome = add_pages(cluster, names, page, topics);
+  if (!outcome && outcome.error().error_code == ErrorCode::kUnsupportedVersion) {
+    outcome = add_from_metadata(cluster, names, topics);
   }
-  if (!status.ok()) return status;
+  TRY(outcome);
   for (auto& [name, topic] : topics) topic.name = name;
   const bool filters_by_configs =
       arguments.count(
           {"under-min-isr-partitions", "at-min-isr-partitions", "topics-with-overrides"}) > 0;
-  RETURN_IF_ERROR(add_settings(cluster, filters_by_configs, topics));
+  TRY(add_settings(cluster, filters_by_configs, topics));
   add_moves(cluster, topics);
 
   Filter filter{arguments.has("under-replicated-partitions"),
@@ -241,7 +241,7 @@ absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
       }
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -2,9 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-#include <absl/status/statusor.h>
-
 #include <map>
 #include <string>
 #include <vector>
@@ -17,11 +14,10 @@ namespace barnabas::cli::kafka_tools {
 std::optional<std::string> described_topic_id(const Arguments& arguments);
 
 // In alphabetical order; all of them without --topic.
-absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
-                                                     const Arguments& arguments);
+Result<std::vector<std::string>> topic_names(WireCluster& cluster, const Arguments& arguments);
 
 // One line a topic and one a partition, as the filters among the flags ask.
-absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
+Result<void> describe_topics(WireCluster& cluster, const Arguments& arguments,
                              const std::vector<std::string>& names, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -48,22 +48,22 @@ std::vector<Flag> topic_flags() {
   });
 }
 
-absl::Status failed(ErrorCode code, std::optional<std::string_view> message) {
-  return absl::InternalError(sentence(code, message));
+Problem failed(ErrorCode code, std::optional<std::string_view> message) {
+  return tool_error(sentence(code, message));
 }
 
-absl::StatusOr<std::vector<std::vector<int32_t>>> parse_assignment(const std::string& text) {
+Result<std::vector<std::vector<int32_t>>> parse_assignment(const std::string& text) {
   std::vector<std::vector<int32_t>> out;
   for (const absl::string_view partition : absl::StrSplit(text, ',')) {
     std::vector<int32_t>& brokers = out.emplace_back();
     for (const absl::string_view broker : absl::StrSplit(partition, ':')) {
       int32_t id = 0;
       if (!absl::SimpleAtoi(broker, &id)) {
-        return absl::InvalidArgumentError(
+        return input_error(
             absl::StrCat("\"", broker, "\" in the replica assignment is not a broker id"));
       }
       if (std::find(brokers.begin(), brokers.end(), id) != brokers.end()) {
-        return absl::InvalidArgumentError(
+        return input_error(
             absl::StrCat("Partition replica lists may not contain duplicate entries: ", id));
       }
       brokers.push_back(id);
@@ -72,7 +72,7 @@ absl::StatusOr<std::vector<std::vector<int32_t>>> parse_assignment(const std::st
   return out;
 }
 
-absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+Result<void> create(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   const std::string name = arguments.value_or("topic", "");
   if (name.find_first_of("._") != std::string::npos) {
     streams.out << "WARNING: Due to limitations in metric names, topics with a period ('.') or "
@@ -83,11 +83,10 @@ absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams st
   request.timeout_ms = kTimeout;
   auto& topic = request.topics.emplace_back();
   topic.name = name;
-  ASSIGN_OR_RETURN(topic.num_partitions, arguments.narrow_or<int32_t>("partitions", -1));
-  ASSIGN_OR_RETURN(topic.replication_factor,
-                   arguments.narrow_or<int16_t>("replication-factor", -1));
+  TRY_ASSIGN(topic.num_partitions, arguments.narrow_or<int32_t>("partitions", -1));
+  TRY_ASSIGN(topic.replication_factor, arguments.narrow_or<int16_t>("replication-factor", -1));
   if (const auto text = arguments.value("replica-assignment")) {
-    ASSIGN_OR_RETURN(auto assignment, parse_assignment(*text));
+    TRY_ASSIGN(auto assignment, parse_assignment(*text));
     for (size_t i = 0; i < assignment.size(); ++i) {
       auto& out = topic.assignments.emplace_back();
       out.partition_index = static_cast<int32_t>(i);
@@ -96,43 +95,44 @@ absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams st
   }
   std::deque<std::pair<std::string, std::string>> settings;
   for (const std::string& word : arguments.values("config")) {
-    ASSIGN_OR_RETURN(auto setting, split_setting(word));
+    TRY_ASSIGN(auto setting, split_setting(word));
     settings.push_back(std::move(setting));
     auto& config = topic.configs.emplace_back();
     config.name = settings.back().first;
     config.value = settings.back().second;
   }
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::CreateTopicsResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::CreateTopicsResponse>(request)));
   for (const auto& created : answer.body.topics) {
     const auto error = error_of(created);
     if (error == ErrorCode::kTopicAlreadyExists && arguments.has("if-not-exists")) continue;
     if (error != ErrorCode::kNone) return failed(error_of(created), created.error_message);
     streams.out << "Created topic " << name << ".\n";
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // The names that --topic means; an error if there are none and --if-exists was not said.
-absl::StatusOr<std::vector<std::string>> meant(WireCluster& cluster, const Arguments& arguments,
-                                               bool must_exist) {
-  ASSIGN_OR_RETURN(auto names, topic_names(cluster, arguments));
+Result<std::vector<std::string>> meant(WireCluster& cluster, const Arguments& arguments,
+                                       bool must_exist) {
+  TRY_ASSIGN(auto names, topic_names(cluster, arguments));
   if (names.empty() && must_exist && arguments.has("topic") && !arguments.has("if-exists")) {
-    return absl::NotFoundError(
+    return tool_error(
         absl::StrCat("Topic '", *arguments.value("topic"), "' does not exist as expected"));
   }
   return names;
 }
 
-absl::Status list_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/false));
+Result<void> list_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto names, meant(cluster, arguments, /*must_exist=*/false));
   streams.out << absl::StrJoin(names, "\n") << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
-  ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
-  ASSIGN_OR_RETURN(const auto count, arguments.narrow_or<int32_t>("partitions", 0));
-  ASSIGN_OR_RETURN(const auto known, cluster.pool().metadata(names));
+Result<void> alter_topics(WireCluster& cluster, const Arguments& arguments) {
+  TRY_ASSIGN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
+  TRY_ASSIGN(const auto count, arguments.narrow_or<int32_t>("partitions", 0));
+  TRY_ASSIGN(const auto known, as_result(cluster.pool().metadata(names)));
   kafka::CreatePartitionsRequest request;
   request.timeout_ms = kTimeout;
   for (const auto& present : known.body.topics) {
@@ -142,23 +142,24 @@ absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
     topic.assignments.reset();
     const auto text = arguments.value("replica-assignment");
     if (!text.has_value()) continue;
-    ASSIGN_OR_RETURN(auto assignment, parse_assignment(*text));
+    TRY_ASSIGN(auto assignment, parse_assignment(*text));
     topic.assignments.emplace();
     // The assignment also lists the existing partitions. Skip them.
     for (size_t i = present.partitions.size(); i < assignment.size(); ++i) {
       topic.assignments->emplace_back().broker_ids = std::move(assignment[i]);
     }
   }
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::CreatePartitionsResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::CreatePartitionsResponse>(request)));
   for (const auto& topic : answer.body.results) {
     if (error_of(topic) != ErrorCode::kNone) return failed(error_of(topic), topic.error_message);
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
-  if (names.empty()) return absl::OkStatus();
+Result<void> remove_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
+  if (names.empty()) return {};
   kafka::DeleteTopicsRequest request;
   request.timeout_ms = kTimeout;
   for (const std::string& name : names) {
@@ -166,23 +167,24 @@ absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments, Str
     const std::string warning = metadata::deletion_warning(name);
     if (!warning.empty()) streams.err << "Warning: " << warning << '\n';
   }
-  ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DeleteTopicsResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::DeleteTopicsResponse>(request)));
   for (const auto& topic : answer.body.responses) {
     if (error_of(topic) != ErrorCode::kNone) return failed(error_of(topic), topic.error_message);
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status run_topics(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
+Result<void> run_topics(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
   if (arguments.has("create")) return create(*cluster, arguments, streams);
   if (arguments.has("replication-factor"))
     streams.err << "Warning: --replication-factor has no effect without --create\n";
   if (arguments.has("list")) return list_topics(*cluster, arguments, streams);
   if (arguments.has("alter")) return alter_topics(*cluster, arguments);
   if (arguments.has("delete")) return remove_topics(*cluster, arguments, streams);
-  ASSIGN_OR_RETURN(const auto names,
-                   meant(*cluster, arguments, !described_topic_id(arguments).has_value()));
+  TRY_ASSIGN(const auto names,
+             meant(*cluster, arguments, !described_topic_id(arguments).has_value()));
   return describe_topics(*cluster, arguments, names, streams);
 }
 

@@ -33,7 +33,7 @@ struct TransactionsCall {
   template <class Number>
   std::optional<Number> number(const char* flag) const {
     const auto value = arguments.number(flag);
-    return value.ok() ? std::optional(static_cast<Number>(*value)) : std::nullopt;
+    return value.has_value() ? std::optional(static_cast<Number>(*value)) : std::nullopt;
   }
   TopicPartition partition() const {
     return {arguments.value_or("topic", ""), number<int32_t>("partition").value_or(0)};
@@ -46,15 +46,15 @@ std::string dashed_name(const TopicPartition& partition) {
 
 std::string or_none(int64_t number) { return number < 0 ? "None" : absl::StrCat(number); }
 
-absl::Status failed_to(const std::string& what, const client::Problem& problem) {
-  return absl::AbortedError(absl::StrCat("Failed to ", what, ": ", problem.came_back));
+Problem failed_to(const std::string& what, const client::Problem& problem) {
+  return tool_error(absl::StrCat("Failed to ", what, ": ", problem.came_back));
 }
 
-absl::Status failed_to(const std::string& what, ErrorCode code, const std::string& message = "") {
+Problem failed_to(const std::string& what, ErrorCode code, const std::string& message = "") {
   return failed_to(what, client::problem_of(code, message, "", ""));
 }
 
-absl::Status list_transactions(const TransactionsCall& call) {
+Result<void> list_transactions(const TransactionsCall& call) {
   auto listed =
       call.port.list({.longer_than_ms = call.number<int64_t>("duration-filter").value_or(-1),
                       .pattern = call.arguments.value("transactional-id-pattern")});
@@ -66,10 +66,10 @@ absl::Status list_transactions(const TransactionsCall& call) {
         {each.id, absl::StrCat(each.coordinator), absl::StrCat(each.producer_id), each.state});
   }
   print_tabbed(call.out, rows);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status describe_transaction(const TransactionsCall& call) {
+Result<void> describe_transaction(const TransactionsCall& call) {
   const std::string id = call.arguments.value_or("transactional-id", "");
   const std::string what =
       absl::StrCat("describe transaction state of transactional-id `", id, "`");
@@ -88,11 +88,11 @@ absl::Status describe_transaction(const TransactionsCall& call) {
                  or_none(view.start_ms),
                  view.start_ms < 0 ? "None" : absl::StrCat(wall_ms() - view.start_ms),
                  absl::StrJoin(partitions, ",")}});
-  return absl::OkStatus();
+  return {};
 }
 
-absl::StatusOr<std::vector<ProducerView>> producers_of(const TransactionsCall& call,
-                                                       const std::string& what) {
+Result<std::vector<ProducerView>> producers_of(const TransactionsCall& call,
+                                               const std::string& what) {
   auto found = call.port.producers({call.partition()}, call.number<int32_t>("broker-id"));
   if (!found) return failed_to(what, found.error());
   const client::PartitionProducers& state = found.value()[call.partition()];
@@ -100,14 +100,13 @@ absl::StatusOr<std::vector<ProducerView>> producers_of(const TransactionsCall& c
   return state.producers;
 }
 
-absl::Status print_producers(const TransactionsCall& call) {
+Result<void> print_producers(const TransactionsCall& call) {
   const auto broker = call.number<int32_t>("broker-id");
-  ASSIGN_OR_RETURN(
-      const auto producers,
-      producers_of(
-          call,
-          absl::StrCat("describe producers for partition ", dashed_name(call.partition()), " on ",
-                       broker.has_value() ? absl::StrCat("broker ", *broker) : "leader")));
+  TRY_ASSIGN(const auto producers,
+             producers_of(call, absl::StrCat("describe producers for partition ",
+                                             dashed_name(call.partition()), " on ",
+                                             broker.has_value() ? absl::StrCat("broker ", *broker)
+                                                                : "leader")));
   TextRows rows = {{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence",
                     "LastTimestamp", "CurrentTransactionStartOffset"}};
   for (const ProducerView& each : producers) {
@@ -116,17 +115,17 @@ absl::Status print_producers(const TransactionsCall& call) {
                     absl::StrCat(each.last_timestamp_ms), or_none(each.transaction_start)});
   }
   print_tabbed(call.out, rows);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status print_hanging(const TransactionsCall& call) {
+Result<void> print_hanging(const TransactionsCall& call) {
   const auto topic = call.arguments.value("topic");
   const auto broker = call.number<int32_t>("broker-id");
   if (!topic.has_value() && !broker.has_value()) {
-    return absl::InvalidArgumentError("find-hanging requires either --topic or --broker-id");
+    return input_error("find-hanging requires either --topic or --broker-id");
   }
   if (call.arguments.has("partition") && !topic.has_value()) {
-    return absl::InvalidArgumentError("--partition requires --topic");
+    return input_error("--partition requires --topic");
   }
   const auto partitions = call.arguments.has("partition")
                               ? Result<std::set<TopicPartition>>(std::set{call.partition()})
@@ -154,47 +153,46 @@ absl::Status print_hanging(const TransactionsCall& call) {
          absl::StrCat(idle_ms / kMsPerMinute)});
   }
   print_tabbed(call.out, rows);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::StatusOr<ProducerView> producer_to_abort(const TransactionsCall& call) {
+Result<ProducerView> producer_to_abort(const TransactionsCall& call) {
   const std::string name = dashed_name(call.partition());
   if (const auto start = call.number<int64_t>("start-offset")) {
-    ASSIGN_OR_RETURN(const auto producers,
-                     producers_of(call, "validate producer state for partition " + name));
+    TRY_ASSIGN(const auto producers,
+               producers_of(call, "validate producer state for partition " + name));
     const auto found = std::ranges::find(producers, *start, &ProducerView::transaction_start);
     if (found != producers.end() && *start >= 0) return *found;
-    return absl::NotFoundError(
-        absl::StrCat("Could not find any open transactions starting at offset ", *start,
-                     " on partition ", name));
+    return tool_error(absl::StrCat("Could not find any open transactions starting at offset ",
+                                   *start, " on partition ", name));
   }
   const auto id = call.number<int64_t>("producer-id");
   const auto epoch = call.number<int32_t>("producer-epoch");
   const auto coordinator_epoch = call.number<int32_t>("coordinator-epoch");
   if (!id.has_value() || !epoch.has_value() || !coordinator_epoch.has_value()) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "abort requires --start-offset, or all of --producer-id, --producer-epoch and "
         "--coordinator-epoch");
   }
   return ProducerView{.id = *id, .epoch = *epoch, .coordinator_epoch = *coordinator_epoch};
 }
 
-absl::Status abort_transaction(const TransactionsCall& call) {
-  ASSIGN_OR_RETURN(const auto producer, producer_to_abort(call));
+Result<void> abort_transaction(const TransactionsCall& call) {
+  TRY_ASSIGN(const auto producer, producer_to_abort(call));
   const auto result = call.port.write_abort_marker(call.partition(), producer);
-  return result.has_value() ? absl::OkStatus() : failed_to("abort transaction", result.error());
+  return result.has_value() ? Result<void>() : failed_to("abort transaction", result.error());
 }
 
-absl::Status force_terminate(const TransactionsCall& call) {
+Result<void> force_terminate(const TransactionsCall& call) {
   const std::string id = call.arguments.value_or("transactionalId", "");
   const auto result = call.port.fence(id, kFenceTimeoutMs);
-  if (result) return absl::OkStatus();
+  if (result) return {};
   return failed_to(absl::StrCat("force terminate transactionalId `", id, "`"), result.error());
 }
 
 struct TransactionsCommand {
   const char* name;
-  absl::Status (*run)(const TransactionsCall&);
+  Result<void> (*run)(const TransactionsCall&);
   std::vector<std::string> required;
   std::vector<std::string> optional;
 };
@@ -231,7 +229,7 @@ std::string flag_mistake(const TransactionsCommand& command, const Arguments& ar
     } else if (!required && std::ranges::count(command.optional, name) == 0) {
       return absl::StrCat(command.name, " does not take --", name);
     } else if (const auto value = arguments.number(name);
-               max > 0 && (!value.ok() || *value > max || *value < -max)) {
+               max > 0 && (!value || *value > max || *value < -max)) {
       return absl::StrCat("argument --", name, " must be an integer up to ", max);
     }
   }
@@ -267,11 +265,11 @@ int transactions(const std::vector<std::string>& words, Streams streams) {
       command == commands.end() ? "Give one of the commands" : flag_mistake(*command, call);
   if (!mistake.empty()) return call.misuse(mistake);
   const auto cluster = find_cluster(call);
-  const absl::Status status = cluster.ok()
-                                  ? command->run({call, (*cluster)->transactions(), streams.out})
-                                  : cluster.status();
-  if (status.ok()) return 0;
-  streams.err << escape_text(std::string(status.message())) << '\n';
+  const Result<void> outcome = cluster.has_value()
+                                   ? command->run({call, (*cluster)->transactions(), streams.out})
+                                   : cluster.error();
+  if (outcome) return 0;
+  streams.err << escape_text(message_of(outcome.error())) << '\n';
   return 1;
 }
 

@@ -8,7 +8,6 @@
 
 #include "common/config/properties.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "kafka/errors.h"
 #include "kafka/messages/alter_user_scram_credentials.h"
 #include "kafka/messages/describe_user_scram_credentials.h"
@@ -18,12 +17,12 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::StatusOr<ScramHash> credential_hash(const std::string& key) {
+Result<ScramHash> credential_hash(const std::string& key) {
   for (ScramHash hash : sasl::kScramHashes) {
     if (key == sasl::name_of(hash)) return hash;
   }
   // The key is not quoted: without brackets, a part of the password may have become one.
-  return absl::InvalidArgumentError(
+  return input_error(
       "Invalid config: a user's credential is SCRAM-SHA-256=[password=SECRET] or "
       "SCRAM-SHA-512=[password=SECRET]");
 }
@@ -33,10 +32,10 @@ struct NewPassword {
   std::string password;
 };
 
-absl::StatusOr<NewPassword> parse_credential(const std::string& key, std::string_view text) {
+Result<NewPassword> parse_credential(const std::string& key, std::string_view text) {
   constexpr std::string_view kIterations = "iterations=";
   constexpr std::string_view kPassword = "password=";
-  absl::Status invalid = absl::InvalidArgumentError(
+  const Problem invalid = input_error(
       absl::StrCat("Invalid credential: the form is ", key, "=[iterations=8192,password=SECRET]"));
   if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
   NewPassword out;
@@ -49,9 +48,8 @@ absl::StatusOr<NewPassword> parse_credential(const std::string& key, std::string
   }
   if (!text.starts_with(kPassword) || text.size() == kPassword.size()) return invalid;
   if (out.iterations < sasl::kMinIterations || out.iterations > sasl::kMaxIterations) {
-    return absl::InvalidArgumentError(absl::StrCat("The iterations of ", key, " must be ",
-                                                   sasl::kMinIterations, " to ",
-                                                   sasl::kMaxIterations));
+    return input_error(absl::StrCat("The iterations of ", key, " must be ", sasl::kMinIterations,
+                                    " to ", sasl::kMaxIterations));
   }
   out.password = text.substr(kPassword.size());
   return out;
@@ -59,16 +57,16 @@ absl::StatusOr<NewPassword> parse_credential(const std::string& key, std::string
 
 }  // namespace
 
-absl::Status describe_credentials(WireCluster& cluster, const std::string& user, Streams streams) {
+Result<void> describe_credentials(WireCluster& cluster, const std::string& user, Streams streams) {
   kafka::DescribeUserScramCredentialsRequest request;
   request.users.emplace();
   if (!user.empty()) request.users->emplace_back().name = user;
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().ask<kafka::DescribeUserScramCredentialsResponse>(request));
-  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::DescribeUserScramCredentialsResponse>(request)));
+  TRY(check_code(error_of(answer.body), answer.body.error_message));
   for (const auto& result : answer.body.results) {
     if (error_of(result) == ErrorCode::kResourceNotFound) continue;
-    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+    TRY(check_code(error_of(result), result.error_message));
     std::vector<std::string> credentials;
     for (const auto& info : result.credential_infos) {
       const auto hash = sasl::hash_of_number(info.mechanism);
@@ -78,17 +76,17 @@ absl::Status describe_credentials(WireCluster& cluster, const std::string& user,
     streams.out << "SCRAM credential configs for user-principal '" << escape_text(result.user)
                 << "' are " << absl::StrJoin(credentials, ", ") << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status alter_credentials(WireCluster& cluster, const std::string& user,
+Result<void> alter_credentials(WireCluster& cluster, const std::string& user,
                                const std::map<std::string, std::string>& additions,
                                const std::vector<std::string>& removals) {
   kafka::AlterUserScramCredentialsRequest request;
   std::deque<std::string> borrowed;
   for (const auto& [key, value] : additions) {
-    ASSIGN_OR_RETURN(const ScramHash hash, credential_hash(key));
-    ASSIGN_OR_RETURN(const NewPassword wanted, parse_credential(key, value));
+    TRY_ASSIGN(const ScramHash hash, credential_hash(key));
+    TRY_ASSIGN(const NewPassword wanted, parse_credential(key, value));
     auto& upsertion = request.upsertions.emplace_back();
     upsertion.name = user;
     upsertion.mechanism = static_cast<int8_t>(hash);
@@ -98,17 +96,17 @@ absl::Status alter_credentials(WireCluster& cluster, const std::string& user,
         sasl::salt_password(hash, wanted.password, upsertion.salt, wanted.iterations));
   }
   for (const std::string& key : removals) {
-    ASSIGN_OR_RETURN(const ScramHash hash, credential_hash(key));
+    TRY_ASSIGN(const ScramHash hash, credential_hash(key));
     auto& deletion = request.deletions.emplace_back();
     deletion.name = user;
     deletion.mechanism = static_cast<int8_t>(hash);
   }
-  ASSIGN_OR_RETURN(const auto answer,
-                   cluster.pool().ask<kafka::AlterUserScramCredentialsResponse>(request));
+  TRY_ASSIGN(const auto answer,
+             as_result(cluster.pool().ask<kafka::AlterUserScramCredentialsResponse>(request)));
   for (const auto& result : answer.body.results) {
-    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
+    TRY(check_code(error_of(result), result.error_message));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 std::string without_passwords(const std::vector<std::string>& words) {

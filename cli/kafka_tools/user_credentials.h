@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include <map>
 #include <string>
 #include <vector>
@@ -13,10 +11,10 @@
 namespace barnabas::cli::kafka_tools {
 
 // An empty `user` describes all users.
-absl::Status describe_credentials(WireCluster& cluster, const std::string& user, Streams streams);
+Result<void> describe_credentials(WireCluster& cluster, const std::string& user, Streams streams);
 
 // `additions` maps a mechanism to "[iterations=N,]password=PASSWORD". Prints nothing.
-absl::Status alter_credentials(WireCluster& cluster, const std::string& user,
+Result<void> alter_credentials(WireCluster& cluster, const std::string& user,
                                const std::map<std::string, std::string>& additions,
                                const std::vector<std::string>& removals);
 

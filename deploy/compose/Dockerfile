@@ -9,7 +9,7 @@ RUN set -e; cd /tmp/context; apt-get update; \
       apt-get install -y --no-install-recommends ./barnabas_*.deb ca-certificates libcurl4; \
     else \
       apt-get install -y --no-install-recommends \
-        libbz2-1.0 libexpat1 libgflags2.2 libgoogle-glog0v6 libisal2 libjemalloc2 liblz4-1 \
+        libbz2-1.0 libcsv3 libexpat1 libgflags2.2 libgoogle-glog0v6 libisal2 libjemalloc2 liblz4-1 \
         libprometheus-cpp-core1.0 librdkafka++1 librdkafka1 libsnappy1v5 libssl3 libyaml-cpp0.7 libzstd1 zlib1g; \
       useradd --system --home-dir /var/lib/barnabas --create-home barnabas; \
       install -m 755 barnabas barnabas-broker barnabas-controller /usr/bin; \

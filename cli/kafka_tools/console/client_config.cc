@@ -12,7 +12,6 @@
 #include "client/connection/security_settings.h"
 #include "client/kafka_client.h"
 #include "common/config/providers.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -97,8 +96,8 @@ bool lists_word(const char* list, const std::string& word) {
   return std::ranges::find(words, word) != words.end();
 }
 
-absl::StatusOr<std::string> checked_property(const PropertyRule& rule, const std::string& key,
-                                             const std::string& value) {
+Result<std::string> checked_property(const PropertyRule& rule, const std::string& key,
+                                     const std::string& value) {
   if (rule.choices != nullptr) {
     std::string lower = absl::AsciiStrToLower(value);
     if (lists_word(rule.choices, lower)) return lower;
@@ -117,12 +116,12 @@ absl::StatusOr<std::string> checked_property(const PropertyRule& rule, const std
 }
 
 // A file's placeholders are already resolved. This is for providers on the command line.
-absl::StatusOr<client::Properties> with_provided_values(const JavaProperties& properties) {
+Result<client::Properties> with_provided_values(const JavaProperties& properties) {
   barnabas::Properties all("--command-property");
   for (const auto& [key, value] : properties) all.set(key, value);
   std::vector<ConfigFinding> errors;
   if (properties.contains("config.providers")) resolve_providers(all, errors);
-  if (!errors.empty()) return first_errors(errors);
+  if (!errors.empty()) return as_problem(first_errors(errors));
   client::Properties out;
   for (const auto& [key, entry] : all.entries()) out.emplace_back(key, entry.value);
   return out;
@@ -153,22 +152,21 @@ std::string java_property_name(const std::string& key) {
   return names.contains(key) ? names.at(key) : key;
 }
 
-absl::Status invalid_property(const std::string& key, const std::string& value,
-                              const std::string& reason) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("org.apache.kafka.common.config.ConfigException: Invalid value ", value,
-                   " for configuration ", key, ": ", reason));
+Problem invalid_property(const std::string& key, const std::string& value,
+                         const std::string& reason) {
+  return input_error(absl::StrCat("org.apache.kafka.common.config.ConfigException: Invalid value ",
+                                  value, " for configuration ", key, ": ", reason));
 }
 
 void warn_about_class(std::ostream& err, const std::string& key, const std::string& name) {
   err << "Warning: " << name << " in " << key << " has no effect: Java classes cannot be loaded\n";
 }
 
-absl::StatusOr<ClientConfig> client_config(ClientRole role, const JavaProperties& properties,
-                                           std::ostream& err) {
+Result<ClientConfig> client_config(ClientRole role, const JavaProperties& properties,
+                                   std::ostream& err) {
   ClientConfig out;
-  ASSIGN_OR_RETURN(client::Properties others, with_provided_values(properties));
-  RETURN_IF_ERROR(client::take_security_settings(others, out.connection));
+  TRY_ASSIGN(client::Properties others, with_provided_values(properties));
+  TRY(as_result(client::take_security_settings(others, out.connection)));
   for (auto& property : others) {
     const std::string& key = property.first;
     const std::string value(absl::StripAsciiWhitespace(property.second));
@@ -178,7 +176,7 @@ absl::StatusOr<ClientConfig> client_config(ClientRole role, const JavaProperties
     const bool fraction = key == "linger.ms" && absl::StrContains(value, '.');  // librdkafka's
     if (rule != std::end(kPropertyRules) && !fraction) {
       if ((rule->roles & static_cast<int>(role)) == 0) continue;
-      ASSIGN_OR_RETURN(out.java[key], checked_property(*rule, key, value));
+      TRY_ASSIGN(out.java[key], checked_property(*rule, key, value));
     } else if (client::is_kafka_property(key, value)) {
       out.rdkafka[key] = value;
     } else {
@@ -190,7 +188,7 @@ absl::StatusOr<ClientConfig> client_config(ClientRole role, const JavaProperties
   out.connection.client_id = out.text("client.id");
   out.connection.bootstrap = client::normalize_addresses(out.text("bootstrap.servers"));
   if (client::split_addresses(out.connection.bootstrap).empty()) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "No brokers are specified: use --bootstrap-server, or set bootstrap.servers.");
   }
   return out;

@@ -2,12 +2,11 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <map>
 #include <ostream>
 #include <string>
 
+#include "cli/kafka_tools/framework/problems.h"
 #include "client/connection/connection_settings.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -30,11 +29,11 @@ struct ClientConfig {
 std::string java_property_name(const std::string& key);
 
 // Drops the properties of other roles. Warns on `err` about unknown properties and plugins.
-absl::StatusOr<ClientConfig> client_config(ClientRole role, const JavaProperties& properties,
-                                           std::ostream& err);
+Result<ClientConfig> client_config(ClientRole role, const JavaProperties& properties,
+                                   std::ostream& err);
 
-absl::Status invalid_property(const std::string& key, const std::string& value,
-                              const std::string& reason);
+Problem invalid_property(const std::string& key, const std::string& value,
+                         const std::string& reason);
 void warn_about_class(std::ostream& err, const std::string& key, const std::string& name);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -10,7 +10,6 @@
 #include "cli/kafka_tools/console/consumer_config.h"
 #include "cli/kafka_tools/console/line_format.h"
 #include "cli/kafka_tools/consumer/consumer.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -47,32 +46,32 @@ std::vector<Flag> consumer_flags() {
   });
 }
 
-absl::StatusOr<int64_t> start_offset(const Arguments& arguments) {
+Result<int64_t> start_offset(const Arguments& arguments) {
   const std::string text =
       arguments.value_or("offset", arguments.has("from-beginning") ? "earliest" : "latest");
   if (absl::EqualsIgnoreCase(text, "earliest")) return client::kAtStart;
   if (absl::EqualsIgnoreCase(text, "latest")) return client::kAtEnd;
   int64_t offset = 0;
   if (absl::SimpleAtoi(text, &offset) && offset >= 0) return offset;
-  return absl::InvalidArgumentError(absl::StrCat(
+  return input_error(absl::StrCat(
       "The provided offset value '", text,
       "' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long"));
 }
 
-absl::StatusOr<ConsumerOptions> console_options(const Arguments& arguments, std::ostream& err) {
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
-  ASSIGN_OR_RETURN(const auto group, named_group(arguments, properties));
+Result<ConsumerOptions> console_options(const Arguments& arguments, std::ostream& err) {
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments));
+  TRY_ASSIGN(const auto group, named_group(arguments, properties));
   if (!arguments.has("partition")) {
     properties["group.id"] =
         group.value_or(absl::StrCat("console-consumer-", std::random_device{}() % 100000));
   } else if (group.has_value()) {
-    return absl::InvalidArgumentError("Options group and partition cannot be specified together.");
+    return input_error("Options group and partition cannot be specified together.");
   }
   if (!group.has_value()) properties.emplace("enable.auto.commit", "false");
   if (arguments.has("from-beginning")) properties.emplace("auto.offset.reset", "earliest");
   properties.emplace("client.id", "console-consumer");
   apply_flags(arguments, {{"isolation-level", "isolation.level"}}, properties);
-  ASSIGN_OR_RETURN(ConsumerOptions options, consumer_options(arguments, properties, err));
+  TRY_ASSIGN(ConsumerOptions options, consumer_options(arguments, properties, err));
   if (arguments.has("from-beginning") && options.reset != OffsetReset::kEarliest) {
     options.warn("--from-beginning overrides auto.offset.reset=" + properties["auto.offset.reset"]);
     options.reset = OffsetReset::kEarliest;
@@ -98,52 +97,52 @@ struct RecordPrinter {
   Streams streams;
   int64_t count = 0;
 
-  absl::Status print(const ConsumerRecord& record) {
+  Result<void> print(const ConsumerRecord& record) {
     ++count;
     const auto line = line_of(formatter, view_of(record));
-    if (line.ok()) {
+    if (line) {
       streams.out << *line;
     } else if (skips_errors) {
-      streams.err << "Error processing message, skipping this message: " << line.status().message()
+      streams.err << "Error processing message, skipping this message: " << message_of(line.error())
                   << '\n';
     }
-    return skips_errors ? absl::OkStatus() : line.status();
+    return skips_errors ? Result<void>() : without_value(line);
   }
 
-  absl::Status print_all(Consumer& consumer, int64_t limit, Consumer::Time timeout) {
-    absl::Status status;
-    while (status.ok() && count < limit && !interrupted() && streams.out.good()) {
-      ASSIGN_OR_RETURN(const auto records, consumer.poll(limit - count, timeout));
+  Result<void> print_all(Consumer& consumer, int64_t limit, Consumer::Time timeout) {
+    Result<void> outcome;
+    while (outcome.has_value() && count < limit && !interrupted() && streams.out.good()) {
+      TRY_ASSIGN(const auto records, consumer.poll(limit - count, timeout));
       size_t done = 0;
-      while (status.ok() && done < records.size()) status = print(records[done++]);
+      while (outcome.has_value() && done < records.size()) outcome = print(records[done++]);
       consumer.unread(std::span(records).subspan(streams.out.flush().good() ? done : 0));
     }
-    return status;
+    return outcome;
   }
 };
 
-absl::Status run_console_consumer(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto formatter, formatter_of(arguments));
-  ASSIGN_OR_RETURN(const auto limit, arguments.number_or("max-messages", -1));
-  ASSIGN_OR_RETURN(const auto timeout_ms, arguments.number_or("timeout-ms", -1));
-  ASSIGN_OR_RETURN(const auto partition, bounded_number(arguments, "partition", -1, 0, INT32_MAX));
-  ASSIGN_OR_RETURN(const auto offset, start_offset(arguments));
-  ASSIGN_OR_RETURN(const ConsumerOptions options, console_options(arguments, streams.err));
+Result<void> run_console_consumer(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto formatter, formatter_of(arguments));
+  TRY_ASSIGN(const auto limit, arguments.number_or("max-messages", -1));
+  TRY_ASSIGN(const auto timeout_ms, arguments.number_or("timeout-ms", -1));
+  TRY_ASSIGN(const auto partition, bounded_number(arguments, "partition", -1, 0, INT32_MAX));
+  TRY_ASSIGN(const auto offset, start_offset(arguments));
+  TRY_ASSIGN(const ConsumerOptions options, console_options(arguments, streams.err));
   watch_interrupts();
   std::optional<Consumer> consumer(options);
   if (partition >= 0) consumer->seek({options.topic, static_cast<int32_t>(partition)}, offset);
   RecordPrinter printer{formatter, arguments.has("skip-message-on-error"), streams};
-  const absl::Status status =
+  const Result<void> outcome =
       printer.print_all(*consumer, limit < 0 ? INT64_MAX : limit,
                         timeout_ms < 0 ? Consumer::kForever : Consumer::Time(timeout_ms));
-  if (absl::IsCancelled(status) && !interrupted()) {
-    streams.err << "Error processing message, terminating consumer process: " << status.message()
-                << '\n';
+  if (has_wait_ended(outcome) && !interrupted()) {
+    streams.err << "Error processing message, terminating consumer process: "
+                << message_of(outcome.error()) << '\n';
   }
   consumer.reset();
   streams.err << "Processed a total of " << printer.count << " messages\n";
   if (arguments.has("enable-systest-events")) streams.out << "shutdown_complete\n";
-  return absl::IsCancelled(status) ? absl::OkStatus() : status;
+  return has_wait_ended(outcome) ? Result<void>() : outcome;
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include "cli/framework/interrupts.h"
 #include "cli/kafka_tools/console/console_client.h"
 #include "cli/kafka_tools/console/line_parser.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -42,8 +41,8 @@ std::vector<Flag> producer_flags() {
   });
 }
 
-absl::StatusOr<JavaProperties> console_producer_properties(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
+Result<JavaProperties> console_producer_properties(const Arguments& arguments) {
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments));
   properties.emplace("client.id", "console-producer");
   if (arguments.has("compression-codec")) {
     const std::string codec = arguments.value_or("compression-codec", "");
@@ -74,39 +73,39 @@ void print_failed_send(std::ostream& err, const std::string& topic, const SendRe
       << ": " << rd_kafka_err2str(result.error) << " (" << result.exception() << ')' << std::endl;
 }
 
-absl::Status run_console_producer(const Arguments& arguments, Streams streams) {
+Result<void> run_console_producer(const Arguments& arguments, Streams streams) {
   if (const auto name = arguments.value("line-reader");
       name && !name->ends_with("LineMessageReader")) {
-    return absl::InvalidArgumentError(*name +
-                                      " is a Java class; only LineMessageReader is built in");
+    return input_error(*name + " is a Java class; only LineMessageReader is built in");
   }
-  ASSIGN_OR_RETURN(const auto reader, properties_of(arguments, "reader-property", "reader-config"));
-  ASSIGN_OR_RETURN(const LineParser parser, LineParser::create(reader));
-  ASSIGN_OR_RETURN(const JavaProperties properties, console_producer_properties(arguments));
+  TRY_ASSIGN(const auto reader, properties_of(arguments, "reader-property", "reader-config"));
+  TRY_ASSIGN(const LineParser parser, LineParser::create(reader));
+  TRY_ASSIGN(const JavaProperties properties, console_producer_properties(arguments));
   const std::string topic = arguments.value_or("topic", "");
   ToolProducer producer(
       [&](const SendResult& result) { print_failed_send(streams.err, topic, result); });
   watch_interrupts();
-  RETURN_IF_ERROR(producer.open(properties, topic, streams.err, ToolProducer::Defaults::kBulk));
+  TRY(producer.open(properties, topic, streams.err, ToolProducer::Defaults::kBulk));
   const bool prompt = ::isatty(STDIN_FILENO) == 1;
   const bool sync = arguments.has("sync");
-  absl::Status status;
+  Result<void> outcome;
   LineReader lines(streams.in, LineReader::Mode::kText);
   std::string text;
   // A record that is refused does not keep the next ones from being sent, except with --sync.
-  for (int64_t number = 1; status.ok(); ++number) {
+  for (int64_t number = 1; outcome.has_value(); ++number) {
     if (prompt) streams.out << '>' << std::flush;
     if (!next_line(producer.handle(), lines, text)) break;
     const auto record = parser.parse(text, number);
-    status = record.status();
-    if (record.ok()) producer.send(*record);
+    outcome = without_value(record);
+    if (record) producer.send(*record);
     if (sync || rd_kafka_fatal_error(producer.handle(), nullptr, 0) != 0)
-      status.Update(producer.flush());
+      keep_first_problem(outcome, producer.flush());
   }
-  if (streams.in.bad()) status.Update(absl::DataLossError("stdin could not be read to its end"));
-  status.Update(lines.status());
-  status.Update(producer.flush());
-  return status;
+  if (streams.in.bad())
+    keep_first_problem(outcome, tool_error("stdin could not be read to its end"));
+  keep_first_problem(outcome, as_result(lines.status()));
+  keep_first_problem(outcome, producer.flush());
+  return outcome;
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ bool is_switched_off(const ClientConfig& config, const char* key) {
   return absl::SimpleAtob(config.text(key), &on) && !on;
 }
 
-absl::Status read_offset_reset(const ClientConfig& config, ConsumerOptions& options) {
+Result<void> read_offset_reset(const ClientConfig& config, ConsumerOptions& options) {
   using enum OffsetReset;
   static const std::map<std::string, OffsetReset> names = {
       {"earliest", kEarliest}, {"smallest", kEarliest}, {"beginning", kEarliest},
@@ -30,7 +30,7 @@ absl::Status read_offset_reset(const ClientConfig& config, ConsumerOptions& opti
   const std::string value = config.text("auto.offset.reset", "latest");
   if (const auto found = names.find(absl::AsciiStrToLower(value)); found != names.end()) {
     options.reset = found->second;
-    return absl::OkStatus();
+    return {};
   }
   const auto duration = parse_iso_duration(value.substr(value.find(':') + 1));
   if (!value.starts_with("by_duration:") || !duration.ok() || duration->count() < 0) {
@@ -39,10 +39,10 @@ absl::Status read_offset_reset(const ClientConfig& config, ConsumerOptions& opti
   }
   options.reset = kByDuration;
   options.reset_duration = *duration;
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status read_assignors(const ClientConfig& config, ConsumerOptions& options,
+Result<void> read_assignors(const ClientConfig& config, ConsumerOptions& options,
                             std::ostream& err) {
   static const Settings names = {{".RangeAssignor", "range"},
                                  {".RoundRobinAssignor", "roundrobin"},
@@ -63,7 +63,7 @@ absl::Status read_assignors(const ClientConfig& config, ConsumerOptions& options
     }
   }
   if (!chosen.empty()) options.assignors = std::move(chosen);
-  return absl::OkStatus();
+  return {};
 }
 
 // Java's consumer refuses these combinations. librdkafka accepts them.
@@ -83,27 +83,27 @@ void choose_group_protocol(const ClientConfig& config, ConsumerOptions& options)
   }
 }
 
-absl::Status read_subscription(const Arguments& arguments, const ClientConfig& config,
+Result<void> read_subscription(const Arguments& arguments, const ClientConfig& config,
                                ConsumerOptions& options) {
   options.topic = arguments.value_or("topic", "");
   options.exclude_internal_topics = !is_switched_off(config, "exclude.internal.topics");
   std::optional<std::string> pattern = arguments.value("include");
   if (pattern.value_or(options.topic).empty()) {
-    return absl::InvalidArgumentError("The topic or pattern must not be empty.");
+    return input_error("The topic or pattern must not be empty.");
   }
   if (options.topic.starts_with('^') && !arguments.has("partition")) {  // as in librdkafka
     pattern = ".*(?:" + options.topic + ").*";
     options.exclude_internal_topics = config.text("exclude.internal.topics") == "true";
   }
-  if (!pattern.has_value()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const JavaPattern wanted, JavaPattern::compile(*pattern));
+  if (!pattern.has_value()) return {};
+  TRY_ASSIGN(const JavaPattern wanted, JavaPattern::compile(*pattern));
   const std::string list =
       absl::StrReplaceAll(config.text("topic.blacklist", "(?!)"), {{",", "|"}});
-  ASSIGN_OR_RETURN(const JavaPattern unwanted, JavaPattern::compile(".*(?:" + list + ").*"));
+  TRY_ASSIGN(const JavaPattern unwanted, JavaPattern::compile(".*(?:" + list + ").*"));
   options.includes = [=](std::string_view name) {
     return wanted.matches(name) && !unwanted.matches(name);
   };
-  return absl::OkStatus();
+  return {};
 }
 
 void read_consumer_numbers(const ClientConfig& config, ConsumerOptions& options) {
@@ -131,11 +131,9 @@ void read_consumer_numbers(const ClientConfig& config, ConsumerOptions& options)
 
 }  // namespace
 
-absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
-                                                 const JavaProperties& properties,
-                                                 std::ostream& err) {
-  ASSIGN_OR_RETURN(const ClientConfig config,
-                   client_config(ClientRole::kConsumer, properties, err));
+Result<ConsumerOptions> consumer_options(const Arguments& arguments,
+                                         const JavaProperties& properties, std::ostream& err) {
+  TRY_ASSIGN(const ClientConfig config, client_config(ClientRole::kConsumer, properties, err));
   ConsumerOptions out;
   out.connection = config.connection;
   out.warn = [&err](const std::string& text) { err << "Warning: " << text << std::endl; };
@@ -143,7 +141,7 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
     if (key.starts_with("ssl.") || key == "broker.address.family" || key == "plugin.library.paths")
       out.warn(key + " has no effect on a consumer");
   }
-  RETURN_IF_ERROR(read_subscription(arguments, config, out));
+  TRY(read_subscription(arguments, config, out));
   out.group = config.text("group.id");
   for (const auto& [key, text] : {std::pair("group.instance.id", &out.instance_id),
                                   std::pair("group.remote.assignor", &out.remote_assignor),
@@ -157,12 +155,12 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
   out.auto_commit = !is_switched_off(config, "enable.auto.commit") &&
                     !is_switched_off(config, "enable.auto.offset.store");
   read_consumer_numbers(config, out);
-  RETURN_IF_ERROR(read_offset_reset(config, out));
-  RETURN_IF_ERROR(read_assignors(config, out, err));
+  TRY(read_offset_reset(config, out));
+  TRY(read_assignors(config, out, err));
   choose_group_protocol(config, out);
   if (uses_tls(out.connection.protocol) &&
       is_switched_off(config, "enable.ssl.certificate.verification")) {
-    RETURN_IF_ERROR(client::skip_certificate_checks(out.connection.tls));
+    TRY(as_result(client::skip_certificate_checks(out.connection.tls)));
     err << "Warning: the brokers' certificates are not verified\n";
   }
   out.interrupted = interrupted;

@@ -13,21 +13,19 @@
 
 #include "cli/kafka_tools/framework/java_number.h"
 #include "common/bytes.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr std::string_view kPackage = "org.apache.kafka.common.serialization.";
 
-absl::Status serialization_error(const std::string& text) {
-  return absl::InvalidArgumentError("org.apache.kafka.common.errors.SerializationException: " +
-                                    text);
+Problem serialization_error(const std::string& text) {
+  return input_error("org.apache.kafka.common.errors.SerializationException: " + text);
 }
 
 // Big-endian, and of exactly the type's size.
 template <class Number, class Bits>
-absl::StatusOr<std::string> number_text(std::string_view bytes) {
+Result<std::string> number_text(std::string_view bytes) {
   static_assert(sizeof(Number) == sizeof(Bits));
   if (bytes.size() != sizeof(Bits)) {
     return serialization_error(
@@ -45,9 +43,9 @@ absl::StatusOr<std::string> number_text(std::string_view bytes) {
   }
 }
 
-absl::StatusOr<std::string> as_it_is(std::string_view bytes) { return std::string(bytes); }
+Result<std::string> as_it_is(std::string_view bytes) { return std::string(bytes); }
 
-absl::StatusOr<std::string> escaped_bytes(std::string_view bytes) {
+Result<std::string> escaped_bytes(std::string_view bytes) {
   std::string out;
   for (const char c : bytes) {
     const auto byte = static_cast<uint8_t>(c);
@@ -57,7 +55,7 @@ absl::StatusOr<std::string> escaped_bytes(std::string_view bytes) {
   return out;
 }
 
-absl::StatusOr<std::string> uuid_text(std::string_view bytes) {
+Result<std::string> uuid_text(std::string_view bytes) {
   static const RE2 form(
       "(?i)([0-9a-f]{1,8})-([0-9a-f]{1,4})-([0-9a-f]{1,4})-([0-9a-f]{1,4})-([0-9a-f]{1,12})");
   uint64_t a = 0, b = 0, c = 0, d = 0, e = 0;
@@ -68,34 +66,33 @@ absl::StatusOr<std::string> uuid_text(std::string_view bytes) {
   return absl::StrFormat("%08x-%04x-%04x-%04x-%012x", a, b, c, d, e);
 }
 
-absl::StatusOr<std::string> boolean_text(std::string_view bytes) {
+Result<std::string> boolean_text(std::string_view bytes) {
   if (bytes.size() != 1 || (bytes[0] != 0 && bytes[0] != 1))
     return serialization_error("a boolean is one byte, 0 or 1");
   return bytes[0] == 1 ? "true" : "false";
 }
 
-absl::StatusOr<std::string> void_text(std::string_view /*bytes*/) {
+Result<std::string> void_text(std::string_view /*bytes*/) {
   return serialization_error("VoidDeserializer takes only null");
 }
 
 // The keys of Kafka Streams end with the window's start. A session has its end before that.
-absl::StatusOr<Deserializer> windowed(bool session, const DeserializerSettings& setting) {
+Result<Deserializer> windowed(bool session, const DeserializerSettings& setting) {
   const std::string name = setting("windowed.inner.deserializer.class");
   int64_t length = 0;
   if (name.empty() ||
       (!session && (!absl::SimpleAtoi(setting("window.size.ms"), &length) || length < 0))) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "Set key.deserializer.windowed.inner.deserializer.class to a deserializer, and for time "
         "windows also key.deserializer.window.size.ms");
   }
   std::string type;
   const bool is_serde = RE2::PartialMatch(name, R"(Serdes\$(\w+)Serde$)", &type);
-  ASSIGN_OR_RETURN(const Deserializer inner,
-                   find_deserializer(is_serde ? type + "Deserializer" : name));
-  return Deserializer([=](std::string_view bytes) -> absl::StatusOr<std::string> {
+  TRY_ASSIGN(const Deserializer inner, find_deserializer(is_serde ? type + "Deserializer" : name));
+  return Deserializer([=](std::string_view bytes) -> Result<std::string> {
     const size_t suffix = (session ? 2 : 1) * sizeof(int64_t);
     if (bytes.size() < suffix) return serialization_error("the data has no window");
-    ASSIGN_OR_RETURN(const std::string key, inner(bytes.substr(0, bytes.size() - suffix)));
+    TRY_ASSIGN(const std::string key, inner(bytes.substr(0, bytes.size() - suffix)));
     ByteReader times(bytes.substr(bytes.size() - suffix));
     const int64_t first = times.read_int64();
     if (session) return absl::StrCat("[", key, "@", times.read_int64(), "/", first, "]");
@@ -106,7 +103,7 @@ absl::StatusOr<Deserializer> windowed(bool session, const DeserializerSettings& 
 
 struct Named {
   std::string_view name;
-  absl::StatusOr<std::string> (*deserializer)(std::string_view bytes);
+  Result<std::string> (*deserializer)(std::string_view bytes);
 };
 constexpr Named kAll[] = {
     {"ByteArrayDeserializer", as_it_is},
@@ -125,8 +122,7 @@ constexpr Named kAll[] = {
 
 }  // namespace
 
-absl::StatusOr<Deserializer> find_deserializer(std::string_view name,
-                                               const DeserializerSettings& setting) {
+Result<Deserializer> find_deserializer(std::string_view name, const DeserializerSettings& setting) {
   if (name.ends_with("TimeWindowedDeserializer")) return windowed(false, setting);
   if (name.ends_with("SessionWindowedDeserializer")) return windowed(true, setting);
   std::string_view last = name;
@@ -136,7 +132,7 @@ absl::StatusOr<Deserializer> find_deserializer(std::string_view name,
     if (one.name == last) return Deserializer(one.deserializer);
     absl::StrAppend(&known, known.empty() ? "" : ", ", std::string(one.name));
   }
-  return absl::InvalidArgumentError(
+  return input_error(
       absl::StrCat(std::string(name), " is a Java class; only these are built in: ", known));
 }
 

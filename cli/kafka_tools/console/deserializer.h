@@ -2,23 +2,23 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <functional>
 #include <string>
 #include <string_view>
+
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
 // A record's bytes as the text that Java prints of them; an error where they are too few or too
 // many for the type.
-using Deserializer = std::function<absl::StatusOr<std::string>(std::string_view bytes)>;
+using Deserializer = std::function<Result<std::string>(std::string_view bytes)>;
 // Returns a setting of the deserializer, or "".
 using DeserializerSettings = std::function<std::string(const std::string& name)>;
 
 // `name`: "org.apache.kafka.common.serialization.LongDeserializer", or only its last part. An error
 // says which ones there are.
-absl::StatusOr<Deserializer> find_deserializer(
+Result<Deserializer> find_deserializer(
     std::string_view name,
     const DeserializerSettings& setting = [](const std::string&) { return ""; });
 

@@ -10,7 +10,7 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string>& properties) {
+Result<Formatter> make_formatter(const std::map<std::string, std::string>& properties) {
   Formatter out;
   const auto flag = [&](const char* key, bool& into) {
     if (const auto found = properties.find(key); found != properties.end()) {
@@ -42,23 +42,23 @@ absl::StatusOr<Formatter> make_formatter(const std::map<std::string, std::string
     const auto setting = [&, prefix = found->first + "."](const std::string& name) {
       return properties.contains(prefix + name) ? properties.at(prefix + name) : "";
     };
-    ASSIGN_OR_RETURN(*into, find_deserializer(found->second, setting));
+    TRY_ASSIGN(*into, find_deserializer(found->second, setting));
   }
   return out;
 }
 
-absl::StatusOr<std::string> field_text(const Formatter& formatter, const Deserializer& deserializer,
-                                       std::optional<std::string_view> bytes) {
+Result<std::string> field_text(const Formatter& formatter, const Deserializer& deserializer,
+                               std::optional<std::string_view> bytes) {
   if (!bytes.has_value()) return formatter.null;
   return deserializer == nullptr ? std::string(*bytes) : deserializer(*bytes);
 }
 
-absl::StatusOr<std::string> headers_text(const Formatter& formatter, const RecordView& record) {
+Result<std::string> headers_text(const Formatter& formatter, const RecordView& record) {
   if (record.headers.empty()) return "NO_HEADERS";
   std::string out;
   for (const auto& header : record.headers) {
-    ASSIGN_OR_RETURN(const auto text,
-                     field_text(formatter, formatter.header_deserializer, header.second));
+    TRY_ASSIGN(const auto text,
+               field_text(formatter, formatter.header_deserializer, header.second));
     absl::StrAppend(&out, &header == record.headers.data() ? "" : formatter.header_separator,
                     std::string(header.first), ":", text);
   }
@@ -72,25 +72,25 @@ std::string time_text(const RecordView& view) {
 
 }  // namespace
 
-absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
-  ASSIGN_OR_RETURN(auto properties, properties_of(arguments, "formatter-property", ""));
-  ASSIGN_OR_RETURN(auto defaults, properties_of(arguments, "", "formatter-config"));
+Result<Formatter> formatter_of(const Arguments& arguments) {
+  TRY_ASSIGN(auto properties, properties_of(arguments, "formatter-property", ""));
+  TRY_ASSIGN(auto defaults, properties_of(arguments, "", "formatter-config"));
   apply_flags(
       arguments,
       {{"key-deserializer", "key.deserializer"}, {"value-deserializer", "value.deserializer"}},
       defaults);
   properties.merge(defaults);
   auto formatter = make_formatter(properties);
-  if (!formatter.ok()) return formatter;
-  ASSIGN_OR_RETURN(const auto record,
-                   find_record_formatter(arguments.value_or("formatter", kDefaultFormatter)));
+  if (!formatter) return formatter;
+  TRY_ASSIGN(const auto record,
+             find_record_formatter(arguments.value_or("formatter", kDefaultFormatter)));
   formatter->record = record;
   return formatter;
 }
 
-absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView& view) {
+Result<std::string> line_of(const Formatter& formatter, const RecordView& view) {
   if (formatter.record != nullptr) return formatter.record(view.key, view.value);
-  std::vector<absl::StatusOr<std::string>> fields;
+  std::vector<Result<std::string>> fields;
   if (formatter.timestamp) fields.emplace_back(time_text(view));
   if (formatter.partition) fields.emplace_back(absl::StrCat("Partition:", view.partition));
   if (formatter.offset) fields.emplace_back(absl::StrCat("Offset:", view.offset));
@@ -105,7 +105,7 @@ absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView
     fields.push_back(field_text(formatter, formatter.value_deserializer, view.value));
   std::string out;
   for (const auto& field : fields) {
-    if (!field.ok()) return field.status();
+    if (!field) return field.error();
     absl::StrAppend(&out, &field == &fields.front() ? "" : formatter.separator, *field);
   }
   return fields.empty() ? out : out + formatter.line_separator;

@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,8 +23,8 @@ struct Formatter {
 };
 
 // From --formatter, --formatter-property, --formatter-config and the deserializer flags.
-absl::StatusOr<Formatter> formatter_of(const Arguments& arguments);
+Result<Formatter> formatter_of(const Arguments& arguments);
 // Fails if a deserializer does.
-absl::StatusOr<std::string> line_of(const Formatter& formatter, const RecordView& record);
+Result<std::string> line_of(const Formatter& formatter, const RecordView& record);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -10,9 +10,8 @@ namespace barnabas::cli::kafka_tools {
 namespace {
 
 template <class... Parts>
-absl::Status reader_error(const Parts&... parts) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("org.apache.kafka.common.KafkaException: ", parts...));
+Problem reader_error(const Parts&... parts) {
+  return input_error(absl::StrCat("org.apache.kafka.common.KafkaException: ", parts...));
 }
 
 // Removes and returns the text before `separator`, if there is one.
@@ -26,7 +25,7 @@ std::optional<std::string> take_field(std::string& rest, const std::string& sepa
 
 }  // namespace
 
-absl::StatusOr<LineParser> LineParser::create(const JavaProperties& properties) {
+Result<LineParser> LineParser::create(const JavaProperties& properties) {
   const auto text = [&](const char* key, const char* otherwise = "") {
     return properties.contains(key) ? unescaped(properties.at(key)) : otherwise;
   };
@@ -49,16 +48,16 @@ absl::StatusOr<LineParser> LineParser::create(const JavaProperties& properties) 
     return reader_error("null.marker and key.separator must differ");
   // Separators such as | and ** are useless as patterns, so they count as text.
   const auto pattern = JavaPattern::compile(out.header_separator_);
-  if (out.header_separator_.size() > 1 && pattern.ok() && !pattern->matches(""))
+  if (out.header_separator_.size() > 1 && pattern.has_value() && !pattern->matches(""))
     out.header_pattern_ = *pattern;
   return out;
 }
 
-absl::Status LineParser::add_headers(const std::string& text, int64_t number,
+Result<void> LineParser::add_headers(const std::string& text, int64_t number,
                                      ProducerRecord& record) const {
   std::vector<std::string> pairs = absl::StrSplit(text, header_separator_);
   if (header_pattern_.has_value() && is_utf8(text)) {
-    ASSIGN_OR_RETURN(pairs, header_pattern_->split(text));
+    TRY_ASSIGN(pairs, header_pattern_->split(text));
   }
   for (std::string& value : pairs) {
     if (value.empty()) continue;
@@ -72,10 +71,10 @@ absl::Status LineParser::add_headers(const std::string& text, int64_t number,
     const bool is_null = !key.has_value() || value == null_marker_;
     record.headers.emplace_back(key.value_or(value), is_null ? std::nullopt : std::optional(value));
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::StatusOr<ProducerRecord> LineParser::parse(const std::string& line, int64_t number) const {
+Result<ProducerRecord> LineParser::parse(const std::string& line, int64_t number) const {
   const auto missing = [&](const char* what) {
     return reader_error("No ", what, " found on line number ", number, ": '", line, "'");
   };
@@ -84,7 +83,7 @@ absl::StatusOr<ProducerRecord> LineParser::parse(const std::string& line, int64_
   if (parse_headers_) {
     const auto headers = take_field(rest, header_delimiter_);
     if (!headers.has_value() && !ignore_error_) return missing("headers delimiter");
-    if (headers != null_marker_) RETURN_IF_ERROR(add_headers(headers.value_or(""), number, out));
+    if (headers != null_marker_) TRY(add_headers(headers.value_or(""), number, out));
   }
   if (parse_key_) {
     out.key = take_field(rest, key_separator_);

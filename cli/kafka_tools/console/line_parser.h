@@ -4,17 +4,18 @@
 
 #include "cli/kafka_tools/console/tool_producer.h"
 #include "cli/kafka_tools/framework/java_pattern.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
 class LineParser {
  public:
-  static absl::StatusOr<LineParser> create(const JavaProperties& properties);
+  static Result<LineParser> create(const JavaProperties& properties);
 
-  absl::StatusOr<ProducerRecord> parse(const std::string& line, int64_t number) const;
+  Result<ProducerRecord> parse(const std::string& line, int64_t number) const;
 
  private:
-  absl::Status add_headers(const std::string& text, int64_t number, ProducerRecord& record) const;
+  Result<void> add_headers(const std::string& text, int64_t number, ProducerRecord& record) const;
 
   bool parse_key_ = false, parse_headers_ = false, ignore_error_ = false;
   std::string key_separator_, header_delimiter_, header_separator_, header_key_separator_;

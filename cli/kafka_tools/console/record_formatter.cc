@@ -9,7 +9,6 @@
 
 #include "cli/output/json_text.h"
 #include "common/bytes.h"
-#include "common/status.h"
 #include "common/topic_names.h"
 #include "console/records/internal_records.h"
 #include "kafka/messages/records_group.h"
@@ -92,34 +91,34 @@ Json data_of(const kafka::TransactionLogValue& value, int16_t) {
 
 // Both parts of a record begin with a number: of its kind in the key, of its version in the value.
 template <class Message>
-absl::StatusOr<Json> part(const char* number, ByteReader& in, int16_t leading, int16_t version) {
+Result<Json> part(const char* number, ByteReader& in, int16_t leading, int16_t version) {
   Message message;
-  RETURN_IF_ERROR(message.read(in, version));
+  TRY(as_result(message.read(in, version)));
   return Json{{number, leading}, {"data", data_of(message, version)}};
 }
 
 template <class Key, class Value>
-absl::StatusOr<std::string> formatted(std::optional<std::string_view> key,
-                                      std::optional<std::string_view> value) {
+Result<std::string> formatted(std::optional<std::string_view> key,
+                              std::optional<std::string_view> value) {
   if (!key.has_value()) return "";
   ByteReader of_key(*key);
   const int16_t kind = of_key.read_int16();
   // Kind 0 is what offsets were before they had kind 1, with the same fields.
   if (kind != Key::kRecordId && !(kind == 0 && Key::kRecordId == 1)) return "";
-  ASSIGN_OR_RETURN(const auto name, part<Key>("type", of_key, kind, 0));
+  TRY_ASSIGN(const auto name, part<Key>("type", of_key, kind, 0));
   Json out{{"key", name}, {"value", nullptr}};
   if (!value.has_value()) return json_text(out);
   ByteReader of_value(*value);
   const int16_t version = of_value.read_int16();
-  ASSIGN_OR_RETURN(const auto data, part<Value>("version", of_value, version, version));
+  TRY_ASSIGN(const auto data, part<Value>("version", of_value, version, version));
   out["value"] = data;
   return json_text(out);
 }
 
 // The records of the types kFirst to kLast, in __share_group_state or else in __consumer_offsets.
 template <bool kState, int16_t kFirst, int16_t kLast>
-absl::StatusOr<std::string> share_record(std::optional<std::string_view> key,
-                                         std::optional<std::string_view> value) {
+Result<std::string> share_record(std::optional<std::string_view> key,
+                                 std::optional<std::string_view> value) {
   const int16_t type = ByteReader(key.value_or("")).read_int16();
   if (!key.has_value() || type < kFirst || type > kLast) return "";
   kafka::RecordView record;
@@ -130,7 +129,7 @@ absl::StatusOr<std::string> share_record(std::optional<std::string_view> key,
   const auto& name = decoded.key;
   const auto& content = decoded.value;
   if (!name.has_value() || content.has_value() != value.has_value())
-    return absl::DataLossError("the record is malformed, or too large to decode");
+    return tool_error("the record is malformed, or too large to decode");
   const auto nested = [](const char* field, int16_t number, const std::string& flat) {
     Json data = Json::parse(flat);
     data.erase(field);
@@ -142,8 +141,7 @@ absl::StatusOr<std::string> share_record(std::optional<std::string_view> key,
                                    : Json()}});
 }
 
-absl::StatusOr<std::string> nothing(std::optional<std::string_view>,
-                                    std::optional<std::string_view>) {
+Result<std::string> nothing(std::optional<std::string_view>, std::optional<std::string_view>) {
   return "";
 }
 
@@ -165,7 +163,7 @@ constexpr std::pair<std::string_view, RecordFormatter> kFormatters[] = {
 
 }  // namespace
 
-absl::StatusOr<RecordFormatter> find_record_formatter(std::string_view name) {
+Result<RecordFormatter> find_record_formatter(std::string_view name) {
   // Before Kafka 3.9 these were nested classes, as in GroupMetadataManager$OffsetsMessageFormatter.
   const std::string_view last = name.substr(name.find_last_of(".$") + 1);
   std::string known;
@@ -173,7 +171,7 @@ absl::StatusOr<RecordFormatter> find_record_formatter(std::string_view name) {
     if (one == last) return formatter;
     absl::StrAppend(&known, known.empty() ? "" : ", ", std::string(one));
   }
-  return absl::InvalidArgumentError(
+  return input_error(
       absl::StrCat(std::string(name), " is a Java class; only these are built in: ", known));
 }
 

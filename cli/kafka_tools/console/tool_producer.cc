@@ -80,10 +80,9 @@ std::string SendResult::exception() const {
               : "org.apache.kafka.common.KafkaException";
 }
 
-absl::Status ToolProducer::open(const JavaProperties& properties, const std::string& topic,
+Result<void> ToolProducer::open(const JavaProperties& properties, const std::string& topic,
                                 std::ostream& err, Defaults profile) {
-  ASSIGN_OR_RETURN(const ClientConfig config,
-                   client_config(ClientRole::kProducer, properties, err));
+  TRY_ASSIGN(const ClientConfig config, client_config(ClientRole::kProducer, properties, err));
   if (config.java.contains("transactional.id")) {
     return invalid_property("transactional.id", config.text("transactional.id"),
                             "this tool does not use transactions");
@@ -97,7 +96,7 @@ absl::Status ToolProducer::open(const JavaProperties& properties, const std::str
   const auto stream =
       producer_stream(bulk ? with_bulk_defaults(config, topic) : config, topic, err);
   auto opened = client::open_kafka(RD_KAFKA_PRODUCER, stream, defaults, this, on_delivery);
-  if (!opened) return absl::InvalidArgumentError(to_text(opened.error()));
+  if (!opened) return input_error(to_text(opened.error()));
   handle_ = std::move(opened.value());
   rd_kafka_topic_conf_t* conf = rd_kafka_default_topic_conf_dup(handle());
   if (as_java) {
@@ -105,14 +104,14 @@ absl::Status ToolProducer::open(const JavaProperties& properties, const std::str
         conf, ignores_keys(config) ? choose_partition<false> : choose_partition<true>);
   }
   topic_.reset(rd_kafka_topic_new(handle(), topic.c_str(), conf));
-  if (topic_ == nullptr) return error_status(ErrorCode::kInvalidTopicException, std::nullopt);
+  if (topic_ == nullptr) return code_error(ErrorCode::kInvalidTopicException, std::nullopt);
   max_block_ = std::chrono::milliseconds(
       std::min<int64_t>(config.number("max.block.ms", kDefaultMaxBlockMs), INT32_MAX));
   if (!uses_round_robin(config)) {
     turn_ = system_random()->below(INT32_MAX);
     bytes_per_turn_ = static_cast<size_t>(config.number("batch.size", kDefaultBatchBytes));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 rd_kafka_resp_err_t ToolProducer::await_topic(Deadline deadline) {
@@ -195,11 +194,10 @@ void ToolProducer::finish(const SendResult& result) {
   report_(result);
 }
 
-absl::Status ToolProducer::flush() {
+Result<void> ToolProducer::flush() {
   rd_kafka_flush(handle(), -1);  // each record has a result after delivery.timeout.ms
-  if (failed_ == 0) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat(counted(failed_, "record was", "records were"), " not sent"));
+  if (failed_ == 0) return {};
+  return tool_error(absl::StrCat(counted(failed_, "record was", "records were"), " not sent"));
 }
 
 }  // namespace barnabas::cli::kafka_tools

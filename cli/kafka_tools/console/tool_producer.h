@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "cli/kafka_tools/console/producer_config.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -37,13 +38,13 @@ class ToolProducer {
   // kBulk has larger batches, a larger buffer and longer timeouts.
   enum class Defaults { kJava, kBulk };
 
-  absl::Status open(const JavaProperties& properties, const std::string& topic, std::ostream& err,
+  Result<void> open(const JavaProperties& properties, const std::string& topic, std::ostream& err,
                     Defaults profile = Defaults::kJava);
   // Waits up to max.block.ms for the topic and for space in the buffer.
   void send(const ProducerRecord& record);
   void poll(int timeout_ms) { rd_kafka_poll(handle(), timeout_ms); }
   // Waits for all results. Fails if any record has failed.
-  absl::Status flush();
+  Result<void> flush();
 
   rd_kafka_t* handle() const { return handle_.get(); }
 

@@ -27,39 +27,39 @@ class ClassicMembership final : public Membership {
   }
 
   // OK if there is no error, or if joining again cures it.
-  absl::Status handle_error(ErrorCode code) {
+  Result<void> handle_error(ErrorCode code) {
     rejoin_ |= code != ErrorCode::kNone;
-    if (code == ErrorCode::kRebalanceInProgress) return absl::OkStatus();
+    if (code == ErrorCode::kRebalanceInProgress) return {};
     if (code == ErrorCode::kUnknownMemberId) {
       member_id_.clear();
     } else if (code != ErrorCode::kIllegalGeneration) {
       return network.group_error(code);
     }
     epoch_ = -1;
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status heartbeat() override {
+  Result<void> heartbeat() override {
     auto request = member_request<kafka::HeartbeatRequest>();
     request.generation_id = epoch_;
-    ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, request.kMaxVersion));
+    TRY_ASSIGN(const auto response, network.ask_coordinator(request, request.kMaxVersion));
     next_heartbeat_ = steady_now() + std::max(options.heartbeat_interval, kConsumerBackoff);
     return handle_error(error_of(response.body));
   }
 
-  absl::Status rebalance() override {
+  Result<void> rebalance() override {
     if (std::exchange(metadata_version_, metadata.version()) != metadata.version()) {
       rejoin_ |= last_.topics != metadata.subscription() || assigned_counts_ != count_partitions();
     }
     const bool cooperative = options.assignors == std::vector<std::string>{"cooperative-sticky"};
     while (rejoin_) {
-      if (!cooperative || epoch_ < 0) RETURN_IF_ERROR(revoke(owned()));
-      RETURN_IF_ERROR(join());
+      if (!cooperative || epoch_ < 0) TRY(revoke(owned()));
+      TRY(join());
     }
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status join() {
+  Result<void> join() {
     auto request = member_request<kafka::JoinGroupRequest>();
     request.session_timeout_ms = static_cast<int32_t>(options.session_timeout.count());
     request.rebalance_timeout_ms = static_cast<int32_t>(options.max_poll_interval.count());
@@ -76,30 +76,30 @@ class ClassicMembership final : public Membership {
       protocol.name = assignor;
       protocol.metadata = encoded.emplace_back(encode_subscription(assignor, self, options.rack));
     }
-    ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, request.kMaxVersion,
-                                                                  options.max_poll_interval));
+    TRY_ASSIGN(const auto response,
+               network.ask_coordinator(request, request.kMaxVersion, options.max_poll_interval));
     const ErrorCode code = error_of(response.body);
     if (code != ErrorCode::kNone && code != ErrorCode::kMemberIdRequired) {
-      RETURN_IF_ERROR(handle_error(code));
+      TRY(handle_error(code));
       return network.back_off();
     }
     member_id_ = response.body.member_id;
-    return code == ErrorCode::kNone ? sync(response.body) : absl::OkStatus();
+    return code == ErrorCode::kNone ? sync(response.body) : Result<void>();
   }
 
-  absl::Status sync(const kafka::JoinGroupResponse& joined) {
+  Result<void> sync(const kafka::JoinGroupResponse& joined) {
     auto request = member_request<kafka::SyncGroupRequest>();
     request.generation_id = epoch_ = joined.generation_id;
     request.protocol_type = "consumer";
     request.protocol_name = joined.protocol_name;
-    ASSIGN_OR_RETURN(const MemberAssignments assignments, run_assignor(joined));
+    TRY_ASSIGN(const MemberAssignments assignments, run_assignor(joined));
     std::deque<std::string> encoded;
     for (const auto& [member, partitions] : assignments) {
       auto& one = request.assignments.emplace_back();
       one.member_id = member;
       one.assignment = encoded.emplace_back(encode_assignment(partitions));
     }
-    ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, request.kMaxVersion));
+    TRY_ASSIGN(const auto response, network.ask_coordinator(request, request.kMaxVersion));
     if (error_of(response.body) != ErrorCode::kNone) return handle_error(error_of(response.body));
     next_heartbeat_ = steady_now() + options.heartbeat_interval;
     last_.owned = decode_assignment(response.body.assignment);
@@ -110,24 +110,24 @@ class ClassicMembership final : public Membership {
     PartitionSet revoked = owned();
     std::erase_if(revoked, [&](const auto& one) { return last_.owned.contains(one); });
     rejoin_ |= !revoked.empty();  // the next round gives them to their new owners
-    RETURN_IF_ERROR(revoke(revoked));
+    TRY(revoke(revoked));
     assign(last_.owned);
-    return absl::OkStatus();
+    return {};
   }
 
   // Only the leader's response lists members.
-  absl::StatusOr<MemberAssignments> run_assignor(const kafka::JoinGroupResponse& joined) {
+  Result<MemberAssignments> run_assignor(const kafka::JoinGroupResponse& joined) {
     const std::string_view assignor = joined.protocol_name.value_or("");
     std::vector<Subscriber> members;
     group_topics_.clear();
     for (const auto& one : joined.members) {
-      ASSIGN_OR_RETURN(Subscriber member, decode_subscription(assignor, one.metadata));
+      TRY_ASSIGN(Subscriber member, decode_subscription(assignor, one.metadata));
       member.id = one.member_id;
       member.instance_id = one.group_instance_id;
       group_topics_.insert(member.topics.begin(), member.topics.end());
       members.push_back(std::move(member));
     }
-    RETURN_IF_ERROR(metadata.track(group_topics_));
+    TRY(metadata.track(group_topics_));
     assigned_counts_ = count_partitions();
     if (joined.skip_assignment) return MemberAssignments();
     return assign_partitions(assignor, std::move(members), assigned_counts_);
@@ -141,12 +141,12 @@ class ClassicMembership final : public Membership {
     return out;
   }
 
-  absl::Status leave() override {
-    if (options.instance_id.has_value()) return absl::OkStatus();
+  Result<void> leave() override {
+    if (options.instance_id.has_value()) return {};
     kafka::LeaveGroupRequest request;
     request.group_id = options.group;
     request.members.emplace_back().member_id = member_id_;
-    return network.ask_coordinator(request, request.kMaxVersion).status();
+    return without_value(network.ask_coordinator(request, request.kMaxVersion));
   }
 
   bool rejoin_ = false;

@@ -1,7 +1,6 @@
 #include "cli/kafka_tools/consumer/classic_messages.h"
 
 #include "client/kafka_admin/group_messages.h"
-#include "common/status.h"
 #include "kafka/messages/data.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -44,13 +43,13 @@ std::string encode_subscription(std::string_view assignor, const Subscriber& mem
   return with_version(message);
 }
 
-absl::StatusOr<Subscriber> decode_subscription(std::string_view assignor, std::string_view bytes) {
+Result<Subscriber> decode_subscription(std::string_view assignor, std::string_view bytes) {
   ByteReader in(bytes);
   kafka::ConsumerProtocolSubscription message;
   const int16_t version = in.read_int16();
   message.read_fields(in,
                       std::clamp<int16_t>(version, 0, kEmbeddedVersion));  // later ones only append
-  if (!in.ok()) return absl::DataLossError("a member of the group sent a malformed subscription");
+  if (!in.ok()) return tool_error("a member of the group sent a malformed subscription");
   Subscriber out;
   for (const std::string_view topic : message.topics) out.topics.emplace(topic);
   out.generation = message.generation_id;

@@ -2,16 +2,15 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include "cli/kafka_tools/consumer/client_assignors.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
 // The member's ids are not part of a subscription.
 std::string encode_subscription(std::string_view assignor, const Subscriber& member,
                                 const std::optional<std::string>& rack);
-absl::StatusOr<Subscriber> decode_subscription(std::string_view assignor, std::string_view bytes);
+Result<Subscriber> decode_subscription(std::string_view assignor, std::string_view bytes);
 
 std::string encode_assignment(const PartitionSet& partitions);
 PartitionSet decode_assignment(std::string_view bytes);

@@ -61,7 +61,7 @@ TEST(ClientAssignors, RandomGroupsConvergeOnOneSubscribedOwnerPerPartition) {
           const std::string bytes = encode_subscription(assignor, member, "rack");
           ASSERT_EQ(decode_subscription(assignor, bytes)->owned, assigned[member.id]);
           ASSERT_FALSE(
-              decode_subscription(assignor, bytes.substr(0, random() % bytes.size())).ok());
+              decode_subscription(assignor, bytes.substr(0, random() % bytes.size())).has_value());
         }
       }
       ASSERT_EQ(all.size(), 20U) << assignor;

@@ -31,7 +31,7 @@ void Consumer::keep_alive(const std::stop_token& stop) {
     if (steady_now() - last_poll_ > options_.max_poll_interval) continue;
     network_.limit_waits(steady_now() + kKeepAliveTimeout, /*interruptible=*/false);
     network_.mute(true);
-    membership_->heartbeat_if_due().IgnoreError();  // a heartbeat of poll() gets the same error
+    std::ignore = membership_->heartbeat_if_due();  // a heartbeat of poll() gets the same error
     network_.mute(false);
   }
 }
@@ -42,47 +42,47 @@ void Consumer::seek(const TopicPartition& partition, int64_t offset) {
   positions_[partition] = {offset < 0 ? kTimestamp : kKnown, offset};
 }
 
-absl::Status Consumer::seek_all_to_end(Time timeout) {
+Result<void> Consumer::seek_all_to_end(Time timeout) {
   const std::lock_guard lock(mutex_);
   network_.limit_waits(steady_now() + timeout, /*interruptible=*/true);
   for (;;) {
-    RETURN_IF_ERROR(metadata_.refresh_if_due());
+    TRY(metadata_.refresh_if_due());
     for (const auto& [name, topic] : metadata_.topics()) {
       for (const auto& [index, leader] : topic.leaders) {
         positions_.insert({{name, index}, {FetchPosition::Source::kTimestamp, client::kAtEnd}});
       }
     }
-    RETURN_IF_ERROR(resolve_positions(options_, network_, metadata_, positions_));
+    TRY(resolve_positions(options_, network_, metadata_, positions_));
     const auto known = [](const auto& one) { return one.second.known(); };
-    if (!positions_.empty() && std::ranges::all_of(positions_, known)) return absl::OkStatus();
-    RETURN_IF_ERROR(network_.wait());
+    if (!positions_.empty() && std::ranges::all_of(positions_, known)) return {};
+    TRY(network_.wait());
   }
 }
 
-absl::Status Consumer::restart_recreated_topics() {
+Result<void> Consumer::restart_recreated_topics() {
   const bool refreshed =
       std::exchange(checked_metadata_version_, metadata_.version()) != metadata_.version();
-  if (!refreshed || !fetcher_.reset_recreated_topics()) return absl::OkStatus();
+  if (!refreshed || !fetcher_.reset_recreated_topics()) return {};
   return resolve_positions(options_, network_, metadata_, positions_);
 }
 
-absl::StatusOr<std::vector<ConsumerRecord>> Consumer::poll(int64_t max_records, Time timeout) {
+Result<std::vector<ConsumerRecord>> Consumer::poll(int64_t max_records, Time timeout) {
   const std::lock_guard lock(mutex_);
   const auto limit = static_cast<size_t>(std::min<int64_t>(max_records, options_.max_poll_records));
   network_.limit_waits(steady_now() + std::min(timeout, kForever), /*interruptible=*/true);
   for (;;) {
-    RETURN_IF_ERROR(metadata_.refresh_if_due());
-    RETURN_IF_ERROR(restart_recreated_topics());  // before a rebalance commits the old offsets
-    if (membership_ != nullptr) RETURN_IF_ERROR(membership_->maintain());
-    RETURN_IF_ERROR(restart_recreated_topics());  // a rebalance also refreshes the metadata
-    RETURN_IF_ERROR(resolve_positions(options_, network_, metadata_, positions_));
-    RETURN_IF_ERROR(fetcher_.collect_responses());
+    TRY(metadata_.refresh_if_due());
+    TRY(restart_recreated_topics());  // before a rebalance commits the old offsets
+    if (membership_ != nullptr) TRY(membership_->maintain());
+    TRY(restart_recreated_topics());  // a rebalance also refreshes the metadata
+    TRY(resolve_positions(options_, network_, metadata_, positions_));
+    TRY(fetcher_.collect_responses());
     const size_t buffered = buffer_.brokers();
-    ASSIGN_OR_RETURN(auto records, buffer_.take(limit, positions_));
+    TRY_ASSIGN(auto records, buffer_.take(limit, positions_));
     if (records.empty() || buffer_.brokers() < buffered) fetcher_.send_fetches();
     last_poll_ = steady_now();
     if (!records.empty()) return records;
-    RETURN_IF_ERROR(network_.wait());
+    TRY(network_.wait());
   }
 }
 
@@ -92,7 +92,7 @@ void Consumer::unread(std::span<const ConsumerRecord> records) {
   }
 }
 
-absl::Status Consumer::commit(const std::map<TopicPartition, int64_t>& offsets) {
+Result<void> Consumer::commit(const std::map<TopicPartition, int64_t>& offsets) {
   const std::lock_guard lock(mutex_);
   FetchPositions chosen;
   for (const auto& [partition, offset] : offsets) {

@@ -6,6 +6,7 @@
 
 #include "cli/kafka_tools/consumer/fetcher.h"
 #include "cli/kafka_tools/consumer/membership.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -21,18 +22,18 @@ class Consumer {
   // Without a group. `offset` may be kAtStart or kAtEnd.
   void seek(const TopicPartition& partition, int64_t offset);
   // Without a group: assigns all partitions of the topic, and waits for their end offsets.
-  absl::Status seek_all_to_end(Time timeout);
+  Result<void> seek_all_to_end(Time timeout);
 
   // Waits for records, which are valid until the next call. CANCELLED after the timeout or an
   // interrupt. Do not poll again after an error: a rebalance may be half done.
-  absl::StatusOr<std::vector<ConsumerRecord>> poll(int64_t max_records, Time timeout);
+  Result<std::vector<ConsumerRecord>> poll(int64_t max_records, Time timeout);
   // Moves back to these last records of a poll, so that they are not committed.
   void unread(std::span<const ConsumerRecord> records);
   // For partitions of the last poll.
-  absl::Status commit(const std::map<TopicPartition, int64_t>& offsets);
+  Result<void> commit(const std::map<TopicPartition, int64_t>& offsets);
 
  private:
-  absl::Status restart_recreated_topics();
+  Result<void> restart_recreated_topics();
   // Sends heartbeats between polls, for example while stdout blocks.
   void keep_alive(const std::stop_token& stop);
 

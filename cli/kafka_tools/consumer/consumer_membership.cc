@@ -25,7 +25,7 @@ class ConsumerMembership final : public Membership {
   }
 
   // Always sends all fields, so the response has the assignment even if an earlier one was lost.
-  absl::Status heartbeat() override {
+  Result<void> heartbeat() override {
     Request request = request_at(std::max(epoch_, 0));
     request.rack_id = options.rack;
     request.rebalance_timeout_ms = static_cast<int32_t>(options.max_poll_interval.count());
@@ -38,39 +38,39 @@ class ConsumerMembership final : public Membership {
       topic.topic_id = id;
       topic.partitions.assign(indexes.begin(), indexes.end());
     }
-    ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, Request::kMaxVersion));
+    TRY_ASSIGN(const auto response, network.ask_coordinator(request, Request::kMaxVersion));
     const auto& body = response.body;
     if (epoch_ >= 0 && (error_of(body) == ErrorCode::kUnknownMemberId ||
                         error_of(body) == ErrorCode::kFencedMemberEpoch ||
                         error_of(body) == ErrorCode::kGroupIdNotFound)) {
       epoch_ = -1;
-      return absl::OkStatus();
+      return {};
     }
-    RETURN_IF_ERROR(network.group_error(error_of(body), body.error_message));
+    TRY(network.group_error(error_of(body), body.error_message));
     epoch_ = body.member_epoch;
     next_heartbeat_ = steady_now() + ConsumerOptions::Time(body.heartbeat_interval_ms);
-    if (!body.assignment.has_value()) return absl::OkStatus();
+    if (!body.assignment.has_value()) return {};
     target_.clear();
     for (const auto& topic : body.assignment->topic_partitions) {
       target_[topic.topic_id].insert(topic.partitions.begin(), topic.partitions.end());
     }
     reconciled_ = current_ == target_;
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status rebalance() override {
+  Result<void> rebalance() override {
     if (epoch_ < 0) {
-      RETURN_IF_ERROR(revoke(owned()));
+      TRY(revoke(owned()));
       current_.reset();
-      if (metadata.subscription().empty()) return absl::OkStatus();
+      if (metadata.subscription().empty()) return {};
       if (member_id_.empty()) member_id_ = Uuid::make(*system_random()).text();
-      RETURN_IF_ERROR(heartbeat());
+      TRY(heartbeat());
     }
-    return reconciled_ ? absl::OkStatus() : reconcile();
+    return reconciled_ ? Result<void>() : reconcile();
   }
 
   // Takes the part of the target whose topics the metadata has.
-  absl::Status reconcile() {
+  Result<void> reconcile() {
     PartitionsById resolved;
     PartitionSet wanted;
     PartitionSet revoked = owned();
@@ -85,19 +85,19 @@ class ConsumerMembership final : public Membership {
     }
     reconciled_ = resolved == target_;
     if (!reconciled_) metadata.refresh_soon();
-    if (resolved == current_) return absl::OkStatus();
-    RETURN_IF_ERROR(revoke(revoked));
+    if (resolved == current_) return {};
+    TRY(revoke(revoked));
     assign(wanted);
     current_ = std::move(resolved);
     next_heartbeat_ = {};  // acknowledges the assignment
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status leave() override {
+  Result<void> leave() override {
     constexpr int32_t kLeave = -1;
     constexpr int32_t kLeaveAndReturn = -2;
     const Request request = request_at(options.instance_id.has_value() ? kLeaveAndReturn : kLeave);
-    return network.ask_coordinator(request, Request::kMaxVersion).status();
+    return without_value(network.ask_coordinator(request, Request::kMaxVersion));
   }
 
   PartitionsById target_;

@@ -12,18 +12,18 @@ constexpr int16_t kMetadataVersion = 12;
 
 }  // namespace
 
-absl::Status ConsumerMetadata::refresh_if_due() {
-  return steady_now() < due_ ? absl::OkStatus() : refresh();
+Result<void> ConsumerMetadata::refresh_if_due() {
+  return steady_now() < due_ ? Result<void>() : refresh();
 }
 
 void ConsumerMetadata::refresh_soon() { due_ = refreshed_ + kMinMetadataAge; }
 
-absl::Status ConsumerMetadata::track(const std::set<std::string>& topics) {
+Result<void> ConsumerMetadata::track(const std::set<std::string>& topics) {
   tracked_ = topics;
   return refresh();
 }
 
-absl::Status ConsumerMetadata::refresh() {
+Result<void> ConsumerMetadata::refresh() {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = options_.auto_create_topics;
   if (options_.includes) {
@@ -32,13 +32,13 @@ absl::Status ConsumerMetadata::refresh() {
     tracked_.insert(options_.topic);
     for (const std::string& topic : tracked_) request.topics->emplace_back().name = topic;
   }
-  ASSIGN_OR_RETURN(const auto response, network_.ask_any(request, kMetadataVersion));
+  TRY_ASSIGN(const auto response, network_.ask_any(request, kMetadataVersion));
   ++version_;
   refreshed_ = steady_now();
   due_ = refreshed_ + std::max(options_.metadata_max_age, kMinMetadataAge);
   if (response.body.brokers.empty()) {  // the broker is starting
     refresh_soon();
-    return absl::OkStatus();
+    return {};
   }
   std::map<int32_t, std::string> brokers;
   for (const auto& broker : response.body.brokers) {
@@ -68,7 +68,7 @@ absl::Status ConsumerMetadata::refresh() {
       return topic_error(code, name);
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 const ConsumerMetadata::Leader* ConsumerMetadata::find_leader(const TopicPartition& partition) {

@@ -22,10 +22,10 @@ class ConsumerMetadata {
   ConsumerMetadata(const ConsumerOptions& options, ConsumerNetwork& network)
       : options_(options), network_(network) {}
 
-  absl::Status refresh_if_due();
+  Result<void> refresh_if_due();
   void refresh_soon();
   // Also tracks these topics from now on. A group's leader needs those of all members.
-  absl::Status track(const std::set<std::string>& topics);
+  Result<void> track(const std::set<std::string>& topics);
 
   int64_t version() const { return version_; }  // rises with each refresh
   const std::set<std::string>& subscription() const { return subscription_; }
@@ -34,7 +34,7 @@ class ConsumerMetadata {
   const Leader* find_leader(const TopicPartition& partition);
 
  private:
-  absl::Status refresh();
+  Result<void> refresh();
 
   const ConsumerOptions& options_;
   ConsumerNetwork& network_;

@@ -10,10 +10,10 @@ bool is_worth_retrying(ErrorCode code) {
          code == ErrorCode::kKafkaStorageError;
 }
 
-absl::Status topic_error(ErrorCode code, const std::string& topic) {
+Result<void> topic_error(ErrorCode code, const std::string& topic) {
   const bool denied = code == ErrorCode::kTopicAuthorizationFailed;
-  return error_status(code, (denied ? "Not authorized to access topics:" : sentence(code, {})) +
-                                " [" + topic + "]");
+  return check_code(code, (denied ? "Not authorized to access topics:" : sentence(code, {})) +
+                              " [" + topic + "]");
 }
 
 ConsumerNetwork::ConsumerNetwork(const ConsumerOptions& options)
@@ -27,18 +27,18 @@ void ConsumerNetwork::limit_waits(client::Deadline deadline, bool interruptible)
   interruptible_ = interruptible;
 }
 
-absl::Status ConsumerNetwork::wait() {
+Result<void> ConsumerNetwork::wait() {
   if (steady_now() >= deadline_ || (interruptible_ && options_.interrupted())) {
-    return absl::CancelledError("org.apache.kafka.common.errors.TimeoutException");
+    return tool_error("org.apache.kafka.common.errors.TimeoutException", ExitCode::kTimedOut);
   }
   runner_->wait_until(std::min(deadline_, steady_now() + kConsumerBackoff));
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status ConsumerNetwork::back_off() {
+Result<void> ConsumerNetwork::back_off() {
   const client::Deadline until = steady_now() + kConsumerBackoff;
-  while (steady_now() < until) RETURN_IF_ERROR(wait());
-  return absl::OkStatus();
+  while (steady_now() < until) TRY(wait());
+  return {};
 }
 
 void ConsumerNetwork::warn(const std::string& text) {
@@ -46,17 +46,18 @@ void ConsumerNetwork::warn(const std::string& text) {
   if (!muted_ && warned_.insert(text).second) options_.warn(text);
 }
 
-absl::Status ConsumerNetwork::check(const absl::Status& status) {
-  if (absl::IsCancelled(status) || absl::IsInvalidArgument(status) ||
-      absl::IsUnimplemented(status)) {
-    return status;
+Result<void> ConsumerNetwork::check(const Result<void>& outcome) {
+  const Problem problem = outcome.error_or(tool_error("", ExitCode::kOk));
+  if (has_wait_ended(outcome) || problem.exit == ExitCode::kUsage ||
+      problem.error_code == ErrorCode::kUnsupportedVersion) {
+    return outcome;
   }
   // One refusal is not final: a broker that stops during a handshake looks the same.
-  const bool unresolved = absl::IsNotFound(status) && brokers_.empty();
-  refusals_ = absl::IsUnauthenticated(status) || unresolved ? refusals_ + 1 : 0;
-  if (refusals_ >= bootstrap_.size() + 2 * brokers_.size()) return status;
-  if (!status.ok()) warn(std::string(status.message()));
-  return absl::OkStatus();
+  const bool unresolved = problem.exit == ExitCode::kNotFound && brokers_.empty();
+  refusals_ = problem.exit == ExitCode::kUnauthorised || unresolved ? refusals_ + 1 : 0;
+  if (refusals_ >= bootstrap_.size() + 2 * brokers_.size()) return outcome;
+  if (!outcome) warn(message_of(problem));
+  return {};
 }
 
 std::string ConsumerNetwork::next_endpoint() {
@@ -65,30 +66,30 @@ std::string ConsumerNetwork::next_endpoint() {
   return endpoints[++turn_ % endpoints.size()];
 }
 
-absl::Status ConsumerNetwork::find_coordinator() {
+Result<void> ConsumerNetwork::find_coordinator() {
   constexpr int16_t kWithOneKey = 3;
   const auto request = client::find_coordinator_requests(
                            {&options_.group, 1}, client::CoordinatorType::kGroup, kWithOneKey)
                            .front();
   while (coordinator_.empty()) {
-    ASSIGN_OR_RETURN(const auto response, ask_any(request, kWithOneKey));
+    TRY_ASSIGN(const auto response, ask_any(request, kWithOneKey));
     const client::FoundCoordinator found =
         client::coordinators_in(request, response.body).at(options_.group);
     if (is_worth_retrying(found.code)) {
       preferred_ = next_endpoint();
-      RETURN_IF_ERROR(back_off());
+      TRY(back_off());
       continue;
     }
-    RETURN_IF_ERROR(group_error(found.code, found.message));
+    TRY(group_error(found.code, found.message));
     coordinator_ = to_string(Endpoint{found.host, static_cast<uint16_t>(found.port)});
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status ConsumerNetwork::group_error(ErrorCode code,
+Result<void> ConsumerNetwork::group_error(ErrorCode code,
                                           std::optional<std::string_view> message) const {
-  if (code != ErrorCode::kGroupAuthorizationFailed) return error_status(code, message);
-  return error_status(code, "Not authorized to access group: " + options_.group);
+  if (code != ErrorCode::kGroupAuthorizationFailed) return check_code(code, message);
+  return check_code(code, "Not authorized to access group: " + options_.group);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -16,7 +16,13 @@ inline client::Deadline steady_now() { return std::chrono::steady_clock::now(); 
 // Whether a request may succeed after a change of leader or coordinator.
 bool is_worth_retrying(ErrorCode code);
 
-// Every wait ends with CANCELLED at the limit that limit_waits() has set.
+// Whether a wait of the consumer has reached its limit, or was interrupted.
+template <class T>
+bool has_wait_ended(const Result<T>& result) {
+  return !result && result.error().exit == ExitCode::kTimedOut && result.error().tried.empty();
+}
+
+// Every wait ends at the limit that limit_waits() has set.
 class ConsumerNetwork {
  public:
   using Time = ConsumerOptions::Time;
@@ -25,14 +31,14 @@ class ConsumerNetwork {
 
   void limit_waits(client::Deadline deadline, bool interruptible);
   // Waits until a request finishes, but at most kConsumerBackoff.
-  absl::Status wait();
-  absl::Status back_off();
+  Result<void> wait();
+  Result<void> back_off();
 
   // Reports each text once.
   void warn(const std::string& text);
   void mute(bool muted) { muted_ = muted; }
-  // Takes the status of a request. Returns OK unless it failed in a way that no retry can cure.
-  absl::Status check(const absl::Status& status);
+  // Takes the outcome of a request. Fails only if it failed in a way that no retry can cure.
+  Result<void> check(const Result<void>& outcome);
 
   void set_brokers(std::map<int32_t, std::string> brokers) { brokers_ = std::move(brokers); }
   const std::map<int32_t, std::string>& brokers() const { return brokers_; }
@@ -48,7 +54,7 @@ class ConsumerNetwork {
   ResponseTo<Request> ask(const std::string& endpoint, const Request& request, int16_t version,
                           Time held = {}) {
     auto response = start(endpoint, request, version, held);
-    while (!has_finished(response)) RETURN_IF_ERROR(wait());
+    while (!has_finished(response)) TRY(wait());
     return response.get();
   }
 
@@ -64,13 +70,13 @@ class ConsumerNetwork {
         const auto done =
             std::ranges::find_if(pending, [](const auto& one) { return has_finished(one.second); });
         if (done == pending.end()) {
-          RETURN_IF_ERROR(wait());
+          TRY(wait());
           continue;
         }
         auto response = done->second.get();
         preferred_ = pending.extract(done).key();
-        RETURN_IF_ERROR(check(response.status()));
-        if (response.ok()) return response;
+        TRY(check(without_value(response)));
+        if (response) return response;
         until = steady_now() + kConsumerBackoff;
       }
     }
@@ -80,12 +86,12 @@ class ConsumerNetwork {
   template <class Request>
   ResponseTo<Request> ask_coordinator(const Request& request, int16_t version, Time held = {}) {
     for (;;) {
-      RETURN_IF_ERROR(find_coordinator());
+      TRY(find_coordinator());
       auto response = ask(coordinator_, request, version, held);
-      RETURN_IF_ERROR(check(response.status()));
-      if (response.ok() && !is_worth_retrying(first_error(response->body))) return response;
+      TRY(check(without_value(response)));
+      if (response.has_value() && !is_worth_retrying(first_error(response->body))) return response;
       coordinator_.clear();
-      RETURN_IF_ERROR(back_off());
+      TRY(back_off());
     }
   }
 
@@ -103,11 +109,11 @@ class ConsumerNetwork {
     }
   }
 
-  absl::Status group_error(ErrorCode code, std::optional<std::string_view> message = {}) const;
+  Result<void> group_error(ErrorCode code, std::optional<std::string_view> message = {}) const;
 
  private:
   std::string next_endpoint();
-  absl::Status find_coordinator();
+  Result<void> find_coordinator();
 
   const ConsumerOptions& options_;
   const std::shared_ptr<RequestRunner> runner_;
@@ -124,6 +130,6 @@ class ConsumerNetwork {
   std::set<std::string> warned_;
 };
 
-absl::Status topic_error(ErrorCode code, const std::string& topic);
+Result<void> topic_error(ErrorCode code, const std::string& topic);
 
 }  // namespace barnabas::cli::kafka_tools

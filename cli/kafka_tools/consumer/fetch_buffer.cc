@@ -8,19 +8,17 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-absl::Status damaged_batch(const TopicPartition& partition, int64_t offset,
-                           const absl::Status& why) {
-  return absl::DataLossError(absl::StrCat("The batch at offset ", offset, " of ", partition.topic,
-                                          "-", partition.partition,
-                                          " is damaged: ", why.message()));
+Problem damaged_batch(const TopicPartition& partition, int64_t offset, const Problem& why) {
+  return tool_error(absl::StrCat("The batch at offset ", offset, " of ", partition.topic, "-",
+                                 partition.partition, " is damaged: ", message_of(why)));
 }
 
 }  // namespace
 
-absl::Status FetchBuffer::add(int32_t broker, const TopicPartition& partition, int64_t offset,
+Result<void> FetchBuffer::add(int32_t broker, const TopicPartition& partition, int64_t offset,
                               client::FetchedBatches fetched) {
   const absl::Status first = kafka::BatchView::parse(fetched.batches).status();
-  if (absl::IsDataLoss(first)) return damaged_batch(partition, offset, first);
+  if (absl::IsDataLoss(first)) return damaged_batch(partition, offset, as_problem(first));
   Chunk& chunk = *chunks_.emplace_back(std::make_shared<Chunk>());
   ++brokers_[broker];
   chunk.broker = broker;
@@ -33,16 +31,16 @@ absl::Status FetchBuffer::add(int32_t broker, const TopicPartition& partition, i
   });
   kafka::BatchStream stream(chunk.fetched.batches);
   while (const auto batch = stream.next()) chunk.end_epoch = batch->leader_epoch().value();
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status FetchBuffer::decode_next_batch(Chunk& chunk) const {
+Result<void> FetchBuffer::decode_next_batch(Chunk& chunk) const {
   const kafka::BatchView& batch = chunk.batches.front();
-  if (check_crcs_ && !batch.crc_matches()) return absl::DataLossError("checksum mismatch");
-  if (!batch.codec_is_known()) return absl::DataLossError("unknown compression codec");
+  if (check_crcs_ && !batch.crc_matches()) return tool_error("checksum mismatch");
+  if (!batch.codec_is_known()) return tool_error("unknown compression codec");
   chunk.plain = std::make_shared<std::string>();
   if (batch.compressed()) {
-    ASSIGN_OR_RETURN(*chunk.plain, kafka::decompress(batch.codec(), batch.payload()));
+    TRY_ASSIGN(*chunk.plain, as_result(kafka::decompress(batch.codec(), batch.payload())));
   }
   const bool append_time = batch.timestamp_type() == kafka::TimestampType::kLogAppendTime;
   std::deque<ConsumerRecord> records;
@@ -51,11 +49,11 @@ absl::Status FetchBuffer::decode_next_batch(Chunk& chunk) const {
     if (record->offset.value() >= chunk.next)
       records.push_back({*record, &chunk.partition, append_time});
   }
-  RETURN_IF_ERROR(reader.status());
+  TRY(as_result(reader.status()));
   chunk.records = std::move(records);
   chunk.epoch = batch.leader_epoch().value();
   chunk.batches.pop_front();
-  return absl::OkStatus();
+  return {};
 }
 
 void FetchBuffer::drop_front() {
@@ -65,8 +63,8 @@ void FetchBuffer::drop_front() {
   chunks_.pop_front();
 }
 
-absl::StatusOr<std::vector<ConsumerRecord>> FetchBuffer::take(size_t max_records,
-                                                              FetchPositions& positions) {
+Result<std::vector<ConsumerRecord>> FetchBuffer::take(size_t max_records,
+                                                      FetchPositions& positions) {
   lent_.clear();
   std::vector<ConsumerRecord> out;
   for (size_t bytes = 0; !chunks_.empty();) {
@@ -93,8 +91,8 @@ absl::StatusOr<std::vector<ConsumerRecord>> FetchBuffer::take(size_t max_records
       }
       position.offset = chunk.next = out.back().offset.value() + 1;
       position.epoch = chunk.epoch;
-    } else if (const absl::Status status = decode_next_batch(chunk); !status.ok()) {
-      if (out.empty()) return damaged_batch(chunk.partition, chunk.next, status);
+    } else if (const Result<void> outcome = decode_next_batch(chunk); !outcome) {
+      if (out.empty()) return damaged_batch(chunk.partition, chunk.next, outcome.error());
       break;  // the next call reports it
     }
   }

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "cli/kafka_tools/consumer/positions.h"
+#include "cli/kafka_tools/framework/problems.h"
 #include "client/kafka_admin/fetch_partition.h"
 #include "kafka/records/record.h"
 
@@ -23,14 +24,14 @@ class FetchBuffer {
   explicit FetchBuffer(bool check_crcs) : check_crcs_(check_crcs) {}
 
   // `fetched` is the response of `broker` to a fetch at `offset`.
-  absl::Status add(int32_t broker, const TopicPartition& partition, int64_t offset,
+  Result<void> add(int32_t broker, const TopicPartition& partition, int64_t offset,
                    client::FetchedBatches fetched);
   bool holds_data_of(int32_t broker) const { return brokers_.contains(broker); }
   size_t brokers() const { return brokers_.size(); }
 
   // Advances `positions`, and drops the data of partitions that have moved or were revoked. The
   // records are valid until the next call.
-  absl::StatusOr<std::vector<ConsumerRecord>> take(size_t max_records, FetchPositions& positions);
+  Result<std::vector<ConsumerRecord>> take(size_t max_records, FetchPositions& positions);
 
  private:
   struct Chunk {
@@ -47,7 +48,7 @@ class FetchBuffer {
     int32_t epoch = -1;
   };
 
-  absl::Status decode_next_batch(Chunk& chunk) const;
+  Result<void> decode_next_batch(Chunk& chunk) const;
   void drop_front();
 
   const bool check_crcs_;

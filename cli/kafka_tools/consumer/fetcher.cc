@@ -67,14 +67,14 @@ void Fetcher::send_fetch(int32_t broker, std::vector<client::FetchTarget>& targe
                      use_topic_ids_ ? kWithTopicIds : kWithTopicNames, options_.fetch_max_wait);
 }
 
-absl::Status Fetcher::collect_responses() {
+Result<void> Fetcher::collect_responses() {
   for (auto next = flights_.begin(); next != flights_.end();) {
     const auto flight = next++;
     if (!has_finished(flight->second.response)) continue;
     const auto done = flights_.extract(flight);
-    RETURN_IF_ERROR(collect(done.key(), done.mapped()));
+    TRY(collect(done.key(), done.mapped()));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 FetchPosition* Fetcher::position_in(const Flight& flight, const TopicPartition& partition) {
@@ -90,16 +90,16 @@ void Fetcher::retry_at_leader(FetchPosition& position) {
   metadata_.refresh_soon();
 }
 
-absl::Status Fetcher::collect(int32_t broker, Flight& flight) {
+Result<void> Fetcher::collect(int32_t broker, Flight& flight) {
   const auto response = flight.response.get();
-  RETURN_IF_ERROR(network_.check(response.status()));
-  if (!response.ok() || is_worth_retrying(error_of(response->body))) {
+  TRY(network_.check(without_value(response)));
+  if (!response || is_worth_retrying(error_of(response->body))) {
     for (const auto& [partition, offset] : flight.offsets) {
       if (FetchPosition* position = position_in(flight, partition)) retry_at_leader(*position);
     }
-    return absl::OkStatus();
+    return {};
   }
-  RETURN_IF_ERROR(error_status(error_of(response->body), {}));
+  TRY(check_code(error_of(response->body), {}));
   // A client over its quota must pause. It could otherwise go on with another connection.
   const client::Deadline resume =
       steady_now() + ConsumerOptions::Time(response->body.throttle_time_ms);
@@ -113,13 +113,13 @@ absl::Status Fetcher::collect(int32_t broker, Flight& flight) {
     for (const auto& data : topic.partitions) {
       const TopicPartition partition{name, data.partition_index};
       FetchPosition* position = position_in(flight, partition);
-      if (position != nullptr) RETURN_IF_ERROR(accept(broker, partition, *position, data));
+      if (position != nullptr) TRY(accept(broker, partition, *position, data));
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
+Result<void> Fetcher::accept(int32_t broker, const TopicPartition& partition,
                              FetchPosition& position,
                              const kafka::FetchResponse::PartitionData& data) {
   using enum FetchPosition::Source;
@@ -151,7 +151,7 @@ absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
     position.read_replica = data.preferred_read_replica;
     if (!network_.brokers().contains(position.read_replica)) retry_at_leader(position);
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

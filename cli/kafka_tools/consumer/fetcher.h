@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cli/kafka_tools/consumer/fetch_buffer.h"
+#include "cli/kafka_tools/framework/problems.h"
 #include "client/kafka_admin/read_requests.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -21,7 +22,7 @@ class Fetcher {
   bool reset_recreated_topics();
   // Neither waits.
   void send_fetches();
-  absl::Status collect_responses();
+  Result<void> collect_responses();
 
  private:
   struct Flight {
@@ -33,8 +34,8 @@ class Fetcher {
   void send_fetch(int32_t broker, std::vector<client::FetchTarget>& targets);
   // Null if the partition was revoked or has moved since the request.
   FetchPosition* position_in(const Flight& flight, const TopicPartition& partition);
-  absl::Status collect(int32_t broker, Flight& flight);
-  absl::Status accept(int32_t broker, const TopicPartition& partition, FetchPosition& position,
+  Result<void> collect(int32_t broker, Flight& flight);
+  Result<void> accept(int32_t broker, const TopicPartition& partition, FetchPosition& position,
                       const kafka::FetchResponse::PartitionData& data);
   void retry_at_leader(FetchPosition& position);
 

@@ -12,13 +12,13 @@ constexpr std::chrono::seconds kLeaveTimeout{3};
 
 }  // namespace
 
-absl::Status Membership::heartbeat_if_due() {
-  return epoch_ < 0 || steady_now() < next_heartbeat_ ? absl::OkStatus() : heartbeat();
+Result<void> Membership::heartbeat_if_due() {
+  return epoch_ < 0 || steady_now() < next_heartbeat_ ? Result<void>() : heartbeat();
 }
 
-absl::Status Membership::maintain() {
-  if (steady_now() >= next_commit_) RETURN_IF_ERROR(auto_commit());
-  RETURN_IF_ERROR(heartbeat_if_due());
+Result<void> Membership::maintain() {
+  if (steady_now() >= next_commit_) TRY(auto_commit());
+  TRY(heartbeat_if_due());
   return rebalance();
 }
 
@@ -35,7 +35,7 @@ Uuid Membership::topic_id_of(const TopicPartition& partition) const {
   return fetched.is_none() && topic != metadata.topics().end() ? topic->second.id : fetched;
 }
 
-absl::Status Membership::commit(const FetchPositions& offsets) {
+Result<void> Membership::commit(const FetchPositions& offsets) {
   kafka::OffsetCommitRequest request;
   request.group_id = options.group;
   request.group_instance_id = options.instance_id;
@@ -46,13 +46,13 @@ absl::Status Membership::commit(const FetchPositions& offsets) {
     one.committed_leader_epoch = position.epoch;
     if (Uuid& id = request.topics.back().topic_id; id.is_none()) id = topic_id_of(partition);
   }
-  if (request.topics.empty()) return absl::OkStatus();
+  if (request.topics.empty()) return {};
   const auto has_id = [](const auto& topic) { return !topic.topic_id.is_none(); };
   while (epoch_ >= 0) {
     const bool by_id = broker_takes_topic_ids_ && std::ranges::all_of(request.topics, has_id);
     request.member_id = member_id_;
     request.generation_id_or_member_epoch = epoch_;
-    ASSIGN_OR_RETURN(
+    TRY_ASSIGN(
         const auto response,
         network.ask_coordinator(request, by_id ? kCommitWithTopicIds : kCommitWithTopicNames));
     if (by_id && std::ranges::none_of(response.body.topics, has_id)) {  // an older broker
@@ -62,25 +62,25 @@ absl::Status Membership::commit(const FetchPositions& offsets) {
     const ErrorCode code = ConsumerNetwork::first_error(response.body);
     if (code != ErrorCode::kNone) next_heartbeat_ = {};
     if (code != ErrorCode::kStaleMemberEpoch) return network.group_error(code);
-    RETURN_IF_ERROR(heartbeat());
+    TRY(heartbeat());
   }
-  return absl::FailedPreconditionError("the consumer is no longer a member of the group");
+  return tool_error("the consumer is no longer a member of the group");
 }
 
-absl::Status Membership::auto_commit() {
-  absl::Status status = options.auto_commit ? commit(positions) : absl::OkStatus();
+Result<void> Membership::auto_commit() {
+  Result<void> outcome = options.auto_commit ? commit(positions) : Result<void>();
   next_commit_ = steady_now() + std::max(options.auto_commit_interval, kConsumerBackoff);
-  if (status.ok() || absl::IsCancelled(status)) return status;
-  network.warn("the offsets were not committed: " + std::string(status.message()));
-  return absl::OkStatus();
+  if (outcome.has_value() || has_wait_ended(outcome)) return outcome;
+  network.warn("the offsets were not committed: " + message_of(outcome.error()));
+  return {};
 }
 
-absl::Status Membership::revoke(const PartitionSet& partitions) {
-  if (partitions.empty()) return absl::OkStatus();
-  RETURN_IF_ERROR(auto_commit());
+Result<void> Membership::revoke(const PartitionSet& partitions) {
+  if (partitions.empty()) return {};
+  TRY(auto_commit());
   for (const TopicPartition& partition : partitions) positions.erase(partition);
   options.on_revoked(partitions);
-  return absl::OkStatus();
+  return {};
 }
 
 void Membership::assign(const PartitionSet& partitions) {
@@ -94,9 +94,9 @@ void Membership::assign(const PartitionSet& partitions) {
 
 void Membership::close() {
   network.limit_waits(steady_now() + options.close_timeout, /*interruptible=*/false);
-  if (!revoke(owned()).ok()) network.warn("the offsets were not committed in time");
+  if (!revoke(owned()).has_value()) network.warn("the offsets were not committed in time");
   network.limit_waits(steady_now() + kLeaveTimeout, /*interruptible=*/false);
-  if (!member_id_.empty()) leave().IgnoreError();  // the session timeout also removes the member
+  if (!member_id_.empty()) std::ignore = leave();  // the session timeout also removes the member
 }
 
 }  // namespace barnabas::cli::kafka_tools

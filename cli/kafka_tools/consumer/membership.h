@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cli/kafka_tools/consumer/positions.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -19,21 +20,21 @@ class Membership : protected MemberContext {
   virtual ~Membership() = default;
 
   // Does not change the assignment, so it may run while the application processes records.
-  absl::Status heartbeat_if_due();
+  Result<void> heartbeat_if_due();
   // Joins the group, follows its rebalances, and commits if auto.commit.interval.ms has passed.
-  absl::Status maintain();
-  absl::Status commit(const FetchPositions& offsets);
+  Result<void> maintain();
+  Result<void> commit(const FetchPositions& offsets);
   // Revokes the partitions and leaves the group. Failures are warnings.
   void close();
 
  protected:
-  virtual absl::Status heartbeat() = 0;
-  virtual absl::Status rebalance() = 0;
-  virtual absl::Status leave() = 0;
+  virtual Result<void> heartbeat() = 0;
+  virtual Result<void> rebalance() = 0;
+  virtual Result<void> leave() = 0;
 
   PartitionSet owned() const;
   // Commits first, with enable.auto.commit.
-  absl::Status revoke(const PartitionSet& partitions);
+  Result<void> revoke(const PartitionSet& partitions);
   void assign(const PartitionSet& partitions);
 
   std::string member_id_;
@@ -41,7 +42,7 @@ class Membership : protected MemberContext {
   client::Deadline next_heartbeat_;
 
  private:
-  absl::Status auto_commit();
+  Result<void> auto_commit();
   Uuid topic_id_of(const TopicPartition& partition) const;
 
   client::Deadline next_commit_;

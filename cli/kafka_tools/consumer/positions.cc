@@ -13,7 +13,7 @@ constexpr std::chrono::milliseconds kPositionRetry{100};
 
 // Calls `use` for each of the `answers` that has no error.
 template <class Answer, class Use>
-absl::Status for_each_offset(const std::map<TopicPartition, Answer>& answers,
+Result<void> for_each_offset(const std::map<TopicPartition, Answer>& answers,
                              ConsumerMetadata& metadata, FetchPositions& positions, Use use) {
   for (const auto& [partition, one] : answers) {
     const auto found = positions.find(partition);
@@ -22,13 +22,13 @@ absl::Status for_each_offset(const std::map<TopicPartition, Answer>& answers,
       metadata.refresh_soon();
       continue;
     }
-    RETURN_IF_ERROR(topic_error(one.code, partition.topic));
+    TRY(topic_error(one.code, partition.topic));
     use(one, partition, found->second);
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status load_committed(const std::string& group, ConsumerNetwork& network,
+Result<void> load_committed(const std::string& group, ConsumerNetwork& network,
                             ConsumerMetadata& metadata, FetchPositions& positions) {
   using enum FetchPosition::Source;
   std::vector<TopicPartition> wanted;
@@ -37,12 +37,12 @@ absl::Status load_committed(const std::string& group, ConsumerNetwork& network,
     position.retry_at = steady_now() + kPositionRetry;
     wanted.push_back(partition);
   }
-  if (wanted.empty()) return absl::OkStatus();
+  if (wanted.empty()) return {};
   const auto request = client::stable_offset_fetch_request(group, wanted);
-  ASSIGN_OR_RETURN(const auto response,
-                   network.ask_coordinator(request, client::kNewestOffsetFetchOfOneGroup));
+  TRY_ASSIGN(const auto response,
+             network.ask_coordinator(request, client::kNewestOffsetFetchOfOneGroup));
   const client::CommittedOffsets commits = client::commits_in(request, response.body).at(group);
-  RETURN_IF_ERROR(network.group_error(commits.error));
+  TRY(network.group_error(commits.error));
   return for_each_offset(
       commits.partitions, metadata, positions,
       [&](const auto& one, const TopicPartition& partition, FetchPosition& position) {
@@ -65,15 +65,15 @@ int64_t reset_timestamp(const ConsumerOptions& options) {
 
 }  // namespace
 
-absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& network,
+Result<void> resolve_positions(const ConsumerOptions& options, ConsumerNetwork& network,
                                ConsumerMetadata& metadata, FetchPositions& positions) {
   using enum FetchPosition::Source;
-  RETURN_IF_ERROR(load_committed(options.group, network, metadata, positions));
+  TRY(load_committed(options.group, network, metadata, positions));
   std::map<int32_t, client::OffsetQueries> by_leader;
   for (auto& [partition, position] : positions) {
     if (position.source == kResetPolicy) {
       if (options.reset == OffsetReset::kNone) {
-        return absl::FailedPreconditionError(absl::StrCat(
+        return tool_error(absl::StrCat(
             "org.apache.kafka.clients.consumer.",
             position.offset < 0 ? "NoOffsetForPartitionException" : "OffsetOutOfRangeException",
             ": ", partition.topic, "-", partition.partition,
@@ -90,19 +90,18 @@ absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& 
   for (const auto& [broker, queries] : by_leader) {
     const auto request = client::list_offsets_request(queries, options.isolation());
     const auto response = network.ask(network.brokers().at(broker), request, kListOffsetsVersion);
-    RETURN_IF_ERROR(network.check(response.status()));
-    if (!response.ok()) {
+    TRY(network.check(without_value(response)));
+    if (!response) {
       metadata.refresh_soon();
       continue;
     }
     // A time after the last record has no offset until another record arrives.
-    RETURN_IF_ERROR(
-        for_each_offset(client::offsets_in(response->body), metadata, positions,
+    TRY(for_each_offset(client::offsets_in(response->body), metadata, positions,
                         [](const auto& one, const TopicPartition&, FetchPosition& position) {
                           if (one.offset >= 0) position = {kKnown, one.offset};
                         }));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cli/kafka_tools/consumer/consumer_metadata.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -21,7 +22,7 @@ struct FetchPosition {
 using FetchPositions = std::map<TopicPartition, FetchPosition>;
 
 // Makes one attempt to find each offset that is not known.
-absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& network,
+Result<void> resolve_positions(const ConsumerOptions& options, ConsumerNetwork& network,
                                ConsumerMetadata& metadata, FetchPositions& positions);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -2,14 +2,14 @@
 
 namespace barnabas::cli::kafka_tools {
 
-absl::StatusOr<RequestRunner::Link> RequestRunner::acquire(const std::string& endpoint,
-                                                           client::Deadline deadline) {
+Result<RequestRunner::Link> RequestRunner::acquire(const std::string& endpoint,
+                                                   client::Deadline deadline) {
   {
     const std::lock_guard lock(mutex_);
     if (auto idle = idle_.extract(endpoint)) return std::move(idle.mapped());
   }
-  ASSIGN_OR_RETURN(const Endpoint peer, parse_endpoint(endpoint));
-  return client::Connection::open(settings_, peer, deadline);
+  TRY_ASSIGN(const Endpoint peer, as_result(parse_endpoint(endpoint)));
+  return as_result(client::Connection::open(settings_, peer, deadline));
 }
 
 void RequestRunner::release(const std::string& endpoint, Link link) {

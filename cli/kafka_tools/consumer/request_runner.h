@@ -10,13 +10,13 @@
 #include <mutex>
 #include <thread>
 
+#include "cli/kafka_tools/framework/problems.h"
 #include "client/connection/connection.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 
 template <class Request>
-using ResponseTo = absl::StatusOr<client::Received<typename Request::ResponseType>>;
+using ResponseTo = Result<client::Received<typename Request::ResponseType>>;
 
 template <class T>
 bool has_finished(const std::future<T>& future) {
@@ -37,14 +37,14 @@ class RequestRunner : public std::enable_shared_from_this<RequestRunner> {
     const absl::Status encoded = request.write(out, version);
     std::packaged_task<ResponseTo<Request>()> task(
         [=, this, bytes = std::string(flatten(out.finish()))]() -> ResponseTo<Request> {
-          RETURN_IF_ERROR(encoded);
+          TRY(as_result(encoded));
           Request copy;
           ByteReader in(bytes);
-          RETURN_IF_ERROR(copy.read(in, version));
-          ASSIGN_OR_RETURN(Link link, acquire(endpoint, deadline));
+          TRY(as_result(copy.read(in, version)));
+          TRY_ASSIGN(Link link, acquire(endpoint, deadline));
           auto response = link->call<typename Request::ResponseType>(copy, deadline, version);
           if (response.ok()) release(endpoint, std::move(link));
-          return response;
+          return as_result(std::move(response));
         });
     auto future = task.get_future();
     std::thread([self = shared_from_this(), run = std::move(task)]() mutable {
@@ -60,7 +60,7 @@ class RequestRunner : public std::enable_shared_from_this<RequestRunner> {
  private:
   using Link = std::unique_ptr<client::Connection>;
 
-  absl::StatusOr<Link> acquire(const std::string& endpoint, client::Deadline deadline);
+  Result<Link> acquire(const std::string& endpoint, client::Deadline deadline);
   void release(const std::string& endpoint, Link link);
   void notify();
 

@@ -12,7 +12,7 @@ namespace barnabas::cli::kafka_tools {
 namespace {
 
 // By its whole name, or by a beginning that no other flag has.
-absl::StatusOr<const Flag*> find_flag(const std::vector<Flag>& flags, const std::string& name) {
+Result<const Flag*> find_flag(const std::vector<Flag>& flags, const std::string& name) {
   std::vector<const Flag*> near;
   for (const Flag& flag : flags) {
     if (name == flag.name) return &flag;
@@ -20,24 +20,24 @@ absl::StatusOr<const Flag*> find_flag(const std::vector<Flag>& flags, const std:
   }
   if (near.size() == 1) return near[0];
   if (near.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(name, " is not a recognized option"));
+    return input_error(absl::StrCat(name, " is not a recognized option"));
   }
   std::vector<std::string> names;
   for (const Flag* flag : near) names.emplace_back(flag->name);
-  return absl::InvalidArgumentError(
-      absl::StrCat(name, " is ambiguous: it could be ", absl::StrJoin(names, ", ")));
+  return input_error(absl::StrCat(name, " is ambiguous: it could be ", absl::StrJoin(names, ", ")));
 }
 
 // A value may start with dashes. If it is the name of a flag, the value was forgotten.
 bool is_value_for(Takes takes, const std::string& word, const std::vector<Flag>& flags) {
   if (takes == Takes::kMaybe) return !word.starts_with('-');
-  return !word.starts_with("--") || !find_flag(flags, word.substr(2, word.find('=') - 2)).ok();
+  return !word.starts_with("--") ||
+         !find_flag(flags, word.substr(2, word.find('=') - 2)).has_value();
 }
 
 }  // namespace
 
-absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
-                                           const std::vector<std::string>& words) {
+Result<Arguments> Arguments::parse(const std::vector<Flag>& flags,
+                                   const std::vector<std::string>& words) {
   Arguments out;
   std::set<std::string> given;
   for (size_t i = 0; i < words.size(); ++i) {
@@ -56,13 +56,13 @@ absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
       value = name.substr(equals + 1);
       name.resize(equals);
     }
-    ASSIGN_OR_RETURN(const auto flag, find_flag(flags, name));
+    TRY_ASSIGN(const auto flag, find_flag(flags, name));
     const Takes takes = flag->takes;
     const bool next_is_value = i + 1 < words.size() && is_value_for(takes, words[i + 1], flags);
     if (takes == Takes::kNothing && value.has_value()) {
       // Kafka's tools ignore the value, so they would execute with --execute=false.
       if (bool on = true; absl::SimpleAtob(*value, &on) && !on) {
-        return absl::InvalidArgumentError(absl::StrCat("Option ", name, " takes no argument"));
+        return input_error(absl::StrCat("Option ", name, " takes no argument"));
       }
       value.reset();
     }
@@ -70,16 +70,15 @@ absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
       if (next_is_value) {
         value = words[++i];
       } else if (takes != Takes::kMaybe) {
-        return absl::InvalidArgumentError(absl::StrCat("Option ", name, " requires an argument"));
+        return input_error(absl::StrCat("Option ", name, " requires an argument"));
       }
     }
     const char* const known_as = flag->stands_for == nullptr ? flag->name : flag->stands_for;
     std::vector<std::string>& values = out.values_[known_as];
     if (takes != Takes::kValues && value.has_value()) {
       if (!given.insert(flag->name).second) {
-        return absl::InvalidArgumentError(absl::StrCat("Found multiple arguments for option ",
-                                                       std::string(flag->name),
-                                                       ", but you asked for only one"));
+        return input_error(absl::StrCat("Found multiple arguments for option ",
+                                        std::string(flag->name), ", but you asked for only one"));
       }
       // An old name counts only where the new one is not there.
       if (given.count(known_as) != 0 && flag->stands_for != nullptr) continue;
@@ -109,23 +108,21 @@ std::vector<std::string> Arguments::values(const std::string& flag) const {
   return found == values_.end() ? std::vector<std::string>() : found->second;
 }
 
-absl::StatusOr<int64_t> Arguments::number(const std::string& flag) const {
+Result<int64_t> Arguments::number(const std::string& flag) const {
   const std::string text = value_or(flag, "");
   int64_t out = 0;
   if (absl::SimpleAtoi(text, &out)) return out;
-  return absl::InvalidArgumentError(
-      absl::StrCat("Cannot parse argument '", text, "' of option ", flag));
+  return input_error(absl::StrCat("Cannot parse argument '", text, "' of option ", flag));
 }
 
-absl::StatusOr<int64_t> Arguments::number_or(const std::string& flag, int64_t otherwise) const {
+Result<int64_t> Arguments::number_or(const std::string& flag, int64_t otherwise) const {
   if (!has(flag)) return otherwise;
   return number(flag);
 }
 
-absl::Status Arguments::out_of_range(const std::string& flag, int64_t max) const {
-  return absl::InvalidArgumentError(absl::StrCat("Cannot parse argument '", value_or(flag, ""),
-                                                 "' of option ", flag,
-                                                 ": it is out of range; the maximum is ", max));
+Problem Arguments::out_of_range(const std::string& flag, int64_t max) const {
+  return input_error(absl::StrCat("Cannot parse argument '", value_or(flag, ""), "' of option ",
+                                  flag, ": it is out of range; the maximum is ", max));
 }
 
 std::string Arguments::conflict(const char* flag, std::initializer_list<const char*> others) const {

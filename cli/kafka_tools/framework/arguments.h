@@ -3,9 +3,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <limits>
 #include <map>
@@ -13,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/status.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -34,8 +31,8 @@ struct Flag {
 class Arguments {
  public:
   // An error is one sentence in the words that Kafka's own parser uses.
-  static absl::StatusOr<Arguments> parse(const std::vector<Flag>& flags,
-                                         const std::vector<std::string>& words);
+  static Result<Arguments> parse(const std::vector<Flag>& flags,
+                                 const std::vector<std::string>& words);
 
   bool has(const std::string& flag) const { return values_.count(flag) != 0; }
   // Of a flag that was given several times, the last one.
@@ -48,12 +45,12 @@ class Arguments {
   // How many of these flags are given.
   int64_t count(std::initializer_list<const char*> flags) const;
   // A whole number; an error names the flag.
-  absl::StatusOr<int64_t> number(const std::string& flag) const;
-  absl::StatusOr<int64_t> number_or(const std::string& flag, int64_t otherwise) const;
+  Result<int64_t> number(const std::string& flag) const;
+  Result<int64_t> number_or(const std::string& flag, int64_t otherwise) const;
   // The same, for a number that must fit into an Int.
   template <class Int>
-  absl::StatusOr<Int> narrow_or(const std::string& flag, Int otherwise) const {
-    ASSIGN_OR_RETURN(const int64_t wide, number_or(flag, otherwise));
+  Result<Int> narrow_or(const std::string& flag, Int otherwise) const {
+    TRY_ASSIGN(const int64_t wide, number_or(flag, otherwise));
     if (wide == static_cast<Int>(wide)) return static_cast<Int>(wide);
     return out_of_range(flag, std::numeric_limits<Int>::max());
   }
@@ -61,7 +58,7 @@ class Arguments {
   std::string conflict(const char* flag, std::initializer_list<const char*> others) const;
 
  private:
-  absl::Status out_of_range(const std::string& flag, int64_t max) const;
+  Problem out_of_range(const std::string& flag, int64_t max) const;
 
   std::map<std::string, std::vector<std::string>> values_;
   std::vector<std::string> rest_;

@@ -59,7 +59,7 @@ class PatternTranslator {
  public:
   explicit PatternTranslator(const std::string& pattern) : rest_(pattern) {}
 
-  absl::StatusOr<std::string> translate() {
+  Result<std::string> translate() {
     static const RE2 repetition(R"((\{\d+(?:,\d*)?\}))");
     static const RE2 comment("#[^\n]*");
     std::string out;
@@ -81,7 +81,7 @@ class PatternTranslator {
       }
       out += text;
     }
-    if (!error_.empty()) return absl::InvalidArgumentError(error_);
+    if (!error_.empty()) return input_error(error_);
     return unicode_classes_ ? "(*UCP)" + out : out;
   }
 
@@ -201,15 +201,14 @@ PatternMatch find_match(const pcre2_code* code, std::string_view text, size_t fr
 
 }  // namespace
 
-absl::StatusOr<JavaPattern> JavaPattern::compile(std::string_view pattern) {
+Result<JavaPattern> JavaPattern::compile(std::string_view pattern) {
   const auto invalid = [&](absl::string_view reason) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(std::string(pattern), " is an invalid regex: ", reason));
+    return input_error(absl::StrCat(std::string(pattern), " is an invalid regex: ", reason));
   };
   if (pattern.size() > kMaxPatternBytes) return invalid("it is too long");
   const std::string unquoted = expand_pattern_quotes(pattern);
   const auto text = PatternTranslator(unquoted).translate();
-  if (!text.ok()) return invalid(text.status().message());
+  if (!text) return invalid(message_of(text.error()));
   int error = 0;
   size_t offset = 0;
   JavaPattern out;
@@ -230,7 +229,7 @@ bool JavaPattern::matches(std::string_view text) const {
   return result >= 0;
 }
 
-absl::StatusOr<std::vector<std::string>> JavaPattern::split(std::string_view text) const {
+Result<std::vector<std::string>> JavaPattern::split(std::string_view text) const {
   std::vector<std::string> pieces;
   for (size_t at = 0;;) {
     // The first search checks the encoding of the whole text.
@@ -241,8 +240,7 @@ absl::StatusOr<std::vector<std::string>> JavaPattern::split(std::string_view tex
       return pieces;
     }
     if (match.result < 0)
-      return absl::InvalidArgumentError(
-          "the text is not UTF-8, or the pattern backtracks too much");
+      return input_error("the text is not UTF-8, or the pattern backtracks too much");
     pieces.emplace_back(text.substr(at, match.start - at));
     at = match.end;
   }

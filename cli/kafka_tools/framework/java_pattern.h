@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -11,6 +9,8 @@
 #include <vector>
 
 struct pcre2_real_code_8;
+
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -22,12 +22,12 @@ inline constexpr uint32_t kMaxPatternSteps = 10'000'000;  // for one text
 class JavaPattern {
  public:
   // The error is "PATTERN is an invalid regex: REASON".
-  static absl::StatusOr<JavaPattern> compile(std::string_view pattern);
+  static Result<JavaPattern> compile(std::string_view pattern);
 
   // Whether the whole text matches. After kMaxPatternSteps, warns on stderr and returns false.
   bool matches(std::string_view text) const;
   // The pieces around the matches that are not empty. Fails unless `text` is UTF-8.
-  absl::StatusOr<std::vector<std::string>> split(std::string_view text) const;
+  Result<std::vector<std::string>> split(std::string_view text) const;
 
  private:
   JavaPattern() = default;

@@ -12,7 +12,6 @@
 #include "cli/framework/text_input.h"
 #include "cli/kafka_tools/framework/offsets_csv.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "common/topic_names.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -24,9 +23,9 @@ constexpr int kMaxJsonDepth = 32;
 constexpr double kLargestExactDouble = 0x1p53;
 
 // `at` is a byte position in `text`.
-absl::Status json_error(std::string_view text, size_t at, const std::string& cause) {
+Problem json_error(std::string_view text, size_t at, const std::string& cause) {
   const std::string_view before = text.substr(0, at);
-  return absl::InvalidArgumentError(
+  return input_error(
       absl::StrCat("line ", 1 + std::count(before.begin(), before.end(), '\n'), ": ", cause));
 }
 
@@ -35,27 +34,27 @@ struct JsonDocument {
   std::vector<size_t> entry_positions;  // of the elements of the list
 };
 
-absl::Status parse_document(const std::string& text, JsonDocument& document,
+Result<void> parse_document(const std::string& text, JsonDocument& document,
                             const char* list = "partitions") {
   using Event = JsonValue::parse_event_t;
   std::istringstream in(text);
   const auto position = [&] {
     return static_cast<size_t>(in.rdbuf()->pubseekoff(0, std::ios::cur, std::ios::in)) - 1;
   };
-  absl::Status status;
+  Result<void> outcome;
   std::vector<std::set<std::string>> keys(kMaxJsonDepth + 2);  // of the open object at each depth
   bool in_list = false;
   const auto observe = [&](int depth, Event event, const JsonValue& value) {
     if (depth > kMaxJsonDepth) {
-      if (status.ok()) status = json_error(text, position(), "the JSON is nested too deeply");
+      if (outcome) outcome = json_error(text, position(), "the JSON is nested too deeply");
       return false;
     }
     const auto level = static_cast<size_t>(depth);
     if (event == Event::object_start) keys[level + 1].clear();
     if (event == Event::key) {
       if (depth == 1) in_list = value == list;
-      if (!keys[level].insert(value.get<std::string>()).second && status.ok()) {
-        status = json_error(text, position(), value.dump() + " appears twice in one object");
+      if (!keys[level].insert(value.get<std::string>()).second && outcome.has_value()) {
+        outcome = json_error(text, position(), value.dump() + " appears twice in one object");
       }
     } else if (depth == 2 && in_list && event != Event::object_end && event != Event::array_end) {
       document.entry_positions.push_back(position());
@@ -67,11 +66,11 @@ absl::Status parse_document(const std::string& text, JsonDocument& document,
                                      /*ignore_comments=*/true);
   } catch (const JsonValue::parse_error& error) {
     const std::string_view message = error.what();  // "[...] parse error at line 1, column 2: ..."
-    return absl::InvalidArgumentError(escape_text(message.substr(message.find("line "))));
+    return input_error(escape_text(message.substr(message.find("line "))));
   } catch (const JsonValue::exception&) {
     return json_error(text, position(), "a number is too large");
   }
-  return status;
+  return outcome;
 }
 
 std::optional<int64_t> json_integer(const JsonValue& value) {
@@ -83,15 +82,15 @@ std::optional<int64_t> json_integer(const JsonValue& value) {
   return static_cast<int64_t>(number);
 }
 
-absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_offsets) {
+Result<NamedPartition> parse_entry(const JsonValue& entry, bool with_offsets) {
   const auto wrong = [&](const char* key, const char* expected) {
     if (!entry.contains(key)) {
-      return absl::InvalidArgumentError(absl::StrCat("the entry has no \"", key, "\""));
+      return input_error(absl::StrCat("the entry has no \"", key, "\""));
     }
-    return absl::InvalidArgumentError(absl::StrCat(
-        "\"", key, "\" is ", escape_text(entry[key].dump()), ", but must be ", expected));
+    return input_error(absl::StrCat("\"", key, "\" is ", escape_text(entry[key].dump()),
+                                    ", but must be ", expected));
   };
-  if (!entry.is_object()) return absl::InvalidArgumentError("the entry is not an object");
+  if (!entry.is_object()) return input_error("the entry is not an object");
   const JsonValue topic = entry.value("topic", JsonValue());
   if (!topic.is_string()) return wrong("topic", "a name in quotes");
   const auto partition = json_integer(entry.value("partition", JsonValue()));
@@ -108,36 +107,35 @@ absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_off
   return named;
 }
 
-absl::StatusOr<std::vector<int32_t>> parse_replicas(const JsonValue& entry) {
+Result<std::vector<int32_t>> parse_replicas(const JsonValue& entry) {
   const JsonValue list = entry.value("replicas", JsonValue());
   if (!list.is_array() || list.empty()) {
-    return absl::InvalidArgumentError(R"("replicas" must list at least one broker ID)");
+    return input_error(R"("replicas" must list at least one broker ID)");
   }
   std::vector<int32_t> out;
   std::set<int64_t> seen;
   for (const JsonValue& value : list) {
     const auto id = json_integer(value);
     if (!id.has_value() || *id < 0 || *id > INT32_MAX) {
-      return absl::InvalidArgumentError(value.dump() + " is not a broker ID");
+      return input_error(value.dump() + " is not a broker ID");
     }
     if (!seen.insert(*id).second) {
-      return absl::InvalidArgumentError(absl::StrCat("broker ", *id, " is listed twice"));
+      return input_error(absl::StrCat("broker ", *id, " is listed twice"));
     }
     out.push_back(static_cast<int32_t>(*id));
   }
   return out;
 }
 
-absl::Status in_json_file(const std::string& file, const absl::Status& status) {
-  return absl::InvalidArgumentError(absl::StrCat(file, ", ", status.message()));
+Problem in_json_file(const std::string& file, const Problem& problem) {
+  return input_error(absl::StrCat(file, ", ", message_of(problem)));
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& text,
-                                                             bool with_offsets) {
+Result<std::vector<NamedPartition>> parse_partitions(const std::string& text, bool with_offsets) {
   JsonDocument document{};
-  RETURN_IF_ERROR(parse_document(text, document));
+  TRY(parse_document(text, document));
   const JsonValue& root = document.root;
   const auto wrong = [&](size_t at, const std::string& cause) {
     return json_error(
@@ -156,7 +154,7 @@ absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& 
   for (const JsonValue& entry : root["partitions"]) {
     const size_t at = document.entry_positions.at(out.size());
     auto named = parse_entry(entry, with_offsets);
-    if (!named.ok()) return wrong(at, std::string(named.status().message()));
+    if (!named) return wrong(at, message_of(named.error()));
     if (!seen.insert(named->id).second) {
       return json_error(
           text, at, absl::StrCat(named->id.topic, "-", named->id.partition, " is listed twice"));
@@ -166,26 +164,25 @@ absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& 
   return out;
 }
 
-absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
-                                                            bool with_offsets) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kSlashComments));
+Result<std::vector<NamedPartition>> read_partitions(const std::string& file, bool with_offsets) {
+  TRY_ASSIGN(const auto text, as_result(read_text_file(file, kSlashComments)));
   auto partitions = parse_partitions(text, with_offsets);
-  if (partitions.ok()) return partitions;
-  return in_json_file(file, partitions.status());
+  if (partitions) return partitions;
+  return in_json_file(file, partitions.error());
 }
 
-absl::StatusOr<AssignmentFile> read_assignments(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kSlashComments));
+Result<AssignmentFile> read_assignments(const std::string& file) {
+  TRY_ASSIGN(const auto text, as_result(read_text_file(file, kSlashComments)));
   const auto partitions = parse_partitions(text, /*with_offsets=*/false);
-  if (!partitions.ok()) return in_json_file(file, partitions.status());
+  if (!partitions) return in_json_file(file, partitions.error());
   JsonDocument document{};
-  RETURN_IF_ERROR(parse_document(text, document));
+  TRY(parse_document(text, document));
   AssignmentFile out;
   for (size_t i = 0; i < partitions->size(); ++i) {
     auto replicas = parse_replicas(document.root["partitions"][i]);
-    if (!replicas.ok()) {
-      return in_json_file(file, json_error(text, document.entry_positions.at(i),
-                                           std::string(replicas.status().message())));
+    if (!replicas) {
+      return in_json_file(
+          file, json_error(text, document.entry_positions.at(i), message_of(replicas.error())));
     }
     const TopicPartition& id = (*partitions)[i].id;
     out.replicas[id] = *std::move(replicas);
@@ -198,14 +195,14 @@ absl::StatusOr<AssignmentFile> read_assignments(const std::string& file) {
   return out;
 }
 
-absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kSlashComments));
+Result<std::set<std::string>> read_topic_names(const std::string& file) {
+  TRY_ASSIGN(const auto text, as_result(read_text_file(file, kSlashComments)));
   JsonDocument document{};
-  if (absl::Status status = parse_document(text, document, "topics"); !status.ok()) {
-    return in_json_file(file, status);
+  if (Result<void> outcome = parse_document(text, document, "topics"); !outcome) {
+    return in_json_file(file, outcome.error());
   }
-  absl::Status malformed = in_json_file(
-      file, absl::InvalidArgumentError(R"(expected {"topics": [{"topic": "t"}], "version": 1})"));
+  const Problem malformed =
+      in_json_file(file, input_error(R"(expected {"topics": [{"topic": "t"}], "version": 1})"));
   const JsonValue& root = document.root;
   if (!root.is_object() || !root.value("topics", JsonValue()).is_array()) return malformed;
   std::set<std::string> out;

@@ -3,8 +3,6 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <map>
 #include <set>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "cli/kafka_tools/framework/offsets.h"
+#include "cli/kafka_tools/framework/problems.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -22,10 +21,8 @@ struct NamedPartition {
 
 // {"partitions": [{"topic": "t", "partition": 0, "offset": 5}, ...], "version": 1}. Numbers may be
 // quoted, and comments are skipped. An error names the line and the cause.
-absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& text,
-                                                             bool with_offsets);
-absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
-                                                            bool with_offsets);
+Result<std::vector<NamedPartition>> parse_partitions(const std::string& text, bool with_offsets);
+Result<std::vector<NamedPartition>> read_partitions(const std::string& file, bool with_offsets);
 
 inline constexpr char kAnyLogDir[] = "any";
 struct AssignmentFile {
@@ -33,8 +30,8 @@ struct AssignmentFile {
   std::map<TopicPartition, std::vector<std::string>> log_dirs;  // only lists that name a path
 };
 // The same with "replicas": [1, 2] in each entry, and optionally "log_dirs": ["any", "/b"].
-absl::StatusOr<AssignmentFile> read_assignments(const std::string& file);
+Result<AssignmentFile> read_assignments(const std::string& file);
 // {"topics": [{"topic": "t"}, ...], "version": 1}
-absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file);
+Result<std::set<std::string>> read_topic_names(const std::string& file);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <map>
 #include <string>
@@ -23,15 +21,14 @@ inline constexpr int64_t kEarliestPendingUpload = -6;
 
 // `when`: one of the above, or milliseconds since 1970 for the first record that is not older. A
 // partition that does not exist, or gets no leader in time, is an error that names it.
-absl::StatusOr<std::map<TopicPartition, OffsetAnswer>> list_offsets(
+Result<std::map<TopicPartition, OffsetAnswer>> list_offsets(
     WireCluster& cluster, const std::vector<TopicPartition>& partitions, int64_t when);
 
 // All partitions of the topic, or an error that names it.
-absl::StatusOr<std::vector<TopicPartition>> partitions_of(WireCluster& cluster,
-                                                          const std::string& topic);
+Result<std::vector<TopicPartition>> partitions_of(WireCluster& cluster, const std::string& topic);
 
 // The leader of each partition, or -1 if it has none. A partition that does not exist is left out.
-absl::StatusOr<std::map<TopicPartition, int32_t>> leaders_of(
-    WireCluster& cluster, const std::vector<TopicPartition>& partitions);
+Result<std::map<TopicPartition, int32_t>> leaders_of(WireCluster& cluster,
+                                                     const std::vector<TopicPartition>& partitions);
 
 }  // namespace barnabas::cli::kafka_tools

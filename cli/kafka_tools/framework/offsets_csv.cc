@@ -1,17 +1,19 @@
 #include "cli/kafka_tools/framework/offsets_csv.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
+#include <csv.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "cli/framework/text_input.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "common/topic_names.h"
 #include "common/utf8.h"
 
@@ -39,8 +41,8 @@ struct CsvColumns {
   size_t offset = 2;
 };
 
-absl::Status csv_error(int line, const std::string& cause) {
-  return absl::InvalidArgumentError(absl::StrCat("line ", line, ": ", cause));
+Problem line_error(int line, const std::string& cause) {
+  return input_error(absl::StrCat("line ", line, ": ", cause));
 }
 
 std::string quoted_value(const std::string& text) {
@@ -71,45 +73,42 @@ std::string_view trim_blanks(std::string_view text) {
   return text;
 }
 
-// Takes one field off `text`, up to the delimiter or line feed after it. Nothing if its quotes are
-// unbalanced.
-std::optional<CsvField> take_csv_field(std::string_view& text, char delimiter) {
-  const auto take_plain = [&] {
-    const std::string_view plain = text.substr(0, text.find_first_of(std::string{delimiter, '\n'}));
-    text.remove_prefix(plain.size());
-    return trim_blanks(plain);
+// libcsv is fed single bytes, because it reports lines and quoting only between its calls.
+Result<std::vector<CsvRow>> split_csv(std::string_view text, char delimiter) {
+  struct Reader {
+    csv_parser parser{};
+    CsvRow row;
+    std::vector<CsvRow> rows;
+    bool is_in_row = false;
+  } reader;
+  const auto end_field = [](void* bytes, size_t size, void* state) {
+    Reader& self = *static_cast<Reader*>(state);
+    const std::string_view field(static_cast<const char*>(bytes), size);
+    const bool quoted = self.parser.quoted != 0;
+    self.row.fields.push_back({std::string(quoted ? field : trim_blanks(field)), quoted});
   };
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  if (!text.starts_with('"')) return CsvField{std::string(take_plain())};
-  CsvField field{.text = "", .quoted = true};
-  for (;;) {
-    const size_t end = text.find('"', 1);
-    if (end == std::string_view::npos) return std::nullopt;
-    field.text += text.substr(1, end - 1);
-    text.remove_prefix(end + 1);
-    if (!text.starts_with('"')) break;
-    field.text += '"';
+  const auto end_row = [](int /*terminator*/, void* state) {
+    Reader& self = *static_cast<Reader*>(state);
+    std::vector<CsvField>& fields = self.row.fields;
+    while (!fields.empty() && fields.back().text.empty()) fields.pop_back();
+    if (!fields.empty()) self.rows.push_back(std::move(self.row));
+    self.is_in_row = false;
+  };
+  csv_init(&reader.parser, 0);
+  const absl::Cleanup free = [&] { csv_free(&reader.parser); };
+  csv_set_delim(&reader.parser, delimiter);
+  csv_set_blk_size(&reader.parser, text.size() + 2);  // it would grow a long field in small steps
+  int line = 1;
+  for (const char byte : std::string(text) + '\n') {
+    if (!std::exchange(reader.is_in_row, true)) reader.row = {line, {}};
+    // A title or a comment may have a quote in an unquoted field.
+    csv_set_opts(&reader.parser, CSV_REPALL_NL | (reader.parser.quoted != 0 ? CSV_STRICT : 0));
+    if (csv_parse(&reader.parser, &byte, 1, end_field, end_row, &reader) != 1) break;
+    if (byte == '\n') ++line;
   }
-  if (!take_plain().empty()) return std::nullopt;
-  return field;
-}
-
-absl::StatusOr<std::vector<CsvRow>> split_csv(std::string_view text, char delimiter) {
-  std::vector<CsvRow> rows;
-  for (int line = 1; !text.empty(); ++line) {
-    CsvRow row{line, {}};
-    for (bool more = true; more;) {
-      auto field = take_csv_field(text, delimiter);
-      if (!field.has_value()) return csv_error(line, "a quoted field does not end with a quote");
-      line += static_cast<int>(std::count(field->text.begin(), field->text.end(), '\n'));
-      row.fields.push_back(*std::move(field));
-      more = text.starts_with(delimiter);
-      if (!text.empty()) text.remove_prefix(1);
-    }
-    while (!row.fields.empty() && row.fields.back().text.empty()) row.fields.pop_back();
-    if (!row.fields.empty()) rows.push_back(std::move(row));
-  }
-  return rows;
+  if (reader.is_in_row)
+    return line_error(reader.row.line, "a quoted field does not end with a quote");
+  return std::move(reader.rows);
 }
 
 std::optional<CsvColumns> header_columns(const CsvRow& row) {
@@ -131,48 +130,48 @@ std::optional<CsvColumns> header_columns(const CsvRow& row) {
 }
 
 // An unknown column may hold the group. Ignoring it would reset one group to another's offsets.
-absl::Status check_header(const CsvRow& row, const CsvColumns& columns) {
+Result<void> check_header(const CsvRow& row, const CsvColumns& columns) {
   for (size_t i = 0; i < row.fields.size() && !columns.group.has_value(); ++i) {
     const std::string& title = row.fields[i].text;
     if (title.empty() || i == columns.topic || i == columns.partition || i == columns.offset)
       continue;
-    return csv_error(
+    return line_error(
         row.line, absl::StrCat("the column ", quoted_value(title),
                                " is unknown; remove it, or name it 'group' if it holds the group"));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 // For a file without a header. Empty columns on the left are skipped.
-absl::StatusOr<CsvColumns> positional_columns(const CsvRow& row) {
+Result<CsvColumns> positional_columns(const CsvRow& row) {
   size_t first = 0;
   while (row.fields[first].text.empty() && !row.fields[first].quoted) ++first;
   const size_t count = row.fields.size() - first;
   if (count == 3) return CsvColumns{std::nullopt, first, first + 1, first + 2};
   if (count == 4 && parse_whole_number(row.fields[first + 1].text).has_value() &&
       !parse_whole_number(row.fields.back().text).has_value()) {
-    return csv_error(row.line,
-                     absl::StrCat("remove the extra field ", quoted_value(row.fields.back().text),
-                                  " after topic,partition,offset"));
+    return line_error(row.line,
+                      absl::StrCat("remove the extra field ", quoted_value(row.fields.back().text),
+                                   " after topic,partition,offset"));
   }
   if (count == 4) return CsvColumns{first, first + 1, first + 2, first + 3};
-  return csv_error(row.line,
-                   absl::StrCat("expected topic,partition,offset or group,topic,partition,offset, "
-                                "but found ",
-                                count, count == 1 ? " field" : " fields", ", starting with ",
-                                quoted_value(row.fields[first].text)));
+  return line_error(row.line,
+                    absl::StrCat("expected topic,partition,offset or group,topic,partition,offset, "
+                                 "but found ",
+                                 count, count == 1 ? " field" : " fields", ", starting with ",
+                                 quoted_value(row.fields[first].text)));
 }
 
-absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& plan) {
+Result<void> add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& plan) {
   const auto field = [&](size_t at) {
     return at < row.fields.size() ? row.fields[at] : CsvField{};
   };
   const auto wrong = [&](const char* column, size_t at, const char* expected) {
-    return csv_error(row.line, absl::StrCat("the ", column, " ", quoted_value(field(at).text),
-                                            " is not ", expected));
+    return line_error(row.line, absl::StrCat("the ", column, " ", quoted_value(field(at).text),
+                                             " is not ", expected));
   };
   if (absl::EqualsIgnoreCase(field(columns.partition).text, "partition")) {
-    return csv_error(row.line, "the header needs the columns topic, partition and offset");
+    return line_error(row.line, "the header needs the columns topic, partition and offset");
   }
   const auto partition = parse_whole_number(field(columns.partition).text);
   if (!partition.has_value() || *partition < 0 || *partition > INT32_MAX) {
@@ -183,20 +182,20 @@ absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& pl
     return wrong("offset", columns.offset, "a whole number; write digits only, such as 1200");
   }
   const std::string topic(trim_blanks(name_in(field(columns.topic))));
-  if (topic.empty()) return csv_error(row.line, "the topic is missing");
+  if (topic.empty()) return line_error(row.line, "the topic is missing");
   if (!is_topic_name(topic)) return wrong("topic", columns.topic, kTopicNameRule);
   std::optional<std::string> group;
   if (columns.group.has_value()) {
     // decode_text() takes a '#' in a group's name for the start of a comment.
     if (!is_utf8(field(*columns.group).text))
-      return csv_error(row.line, "not UTF-8; save it as UTF-8");
+      return line_error(row.line, "not UTF-8; save it as UTF-8");
     group = name_in(field(*columns.group));
   }
   const auto [entry, is_new] =
       plan.rows[group].insert({{topic, static_cast<int32_t>(*partition)}, *offset});
-  if (is_new || entry->second == *offset) return absl::OkStatus();
-  return csv_error(row.line, absl::StrCat("an earlier line sets ", topic, "-", *partition, " to ",
-                                          entry->second, ", not ", *offset));
+  if (is_new || entry->second == *offset) return {};
+  return line_error(row.line, absl::StrCat("an earlier line sets ", topic, "-", *partition, " to ",
+                                           entry->second, ", not ", *offset));
 }
 
 // A comment, Excel's "sep=;", or the warning that Kafka's tool prints into its export.
@@ -214,8 +213,8 @@ bool ends_in_numbers(const CsvRow& row) {
          });
 }
 
-absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
-  ASSIGN_OR_RETURN(const auto rows, split_csv(text, delimiter));
+Result<ResetPlan> parse_with(std::string_view text, char delimiter) {
+  TRY_ASSIGN(const auto rows, split_csv(text, delimiter));
   // Lines above a header are titles.
   auto row = std::find_if(rows.begin(), rows.end(), [](const CsvRow& each) {
     return ends_in_numbers(each) || header_columns(each).has_value();
@@ -226,17 +225,17 @@ absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
   int numeric_topic_line = 0;
   for (; row != rows.end(); ++row) {
     if (const auto columns = header_columns(*row)) {
-      RETURN_IF_ERROR(check_header(*row, *columns));
+      TRY(check_header(*row, *columns));
       header = columns;
       continue;
     }
     if (is_remark(*row) && !ends_in_numbers(*row)) continue;
     const auto columns =
-        header.has_value() ? absl::StatusOr<CsvColumns>(*header) : positional_columns(*row);
-    if (!columns.ok()) return columns.status();
+        header.has_value() ? Result<CsvColumns>(*header) : positional_columns(*row);
+    if (!columns) return columns.error();
     // "#orders,0,5" is a comment; "#group,orders,0,5" has a valid group id.
     if (is_remark(*row) && columns->group != 0) continue;
-    RETURN_IF_ERROR(add_row(*row, *columns, plan));
+    TRY(add_row(*row, *columns, plan));
     if (!header.has_value() && columns->group.has_value() &&
         parse_whole_number(row->fields[columns->topic].text).has_value()) {
       numeric_topic_line = row->line;
@@ -244,8 +243,8 @@ absl::StatusOr<ResetPlan> parse_with(std::string_view text, char delimiter) {
   }
   // "orders,0,1,200" among rows of three fields is not group "orders" and topic "0".
   if (numeric_topic_line != 0 && plan.rows.contains(std::nullopt)) {
-    return csv_error(numeric_topic_line,
-                     "found 4 fields where other lines have 3; write the offset without a comma");
+    return line_error(numeric_topic_line,
+                      "found 4 fields where other lines have 3; write the offset without a comma");
   }
   return plan;
 }
@@ -269,25 +268,26 @@ std::string csv_name(std::string_view name) {
   return "\"" + absl::StrReplaceAll(field, {{"\"", "\"\""}}) + "\"";
 }
 
-absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text) {
+Result<ResetPlan> parse_reset_plan(std::string_view text) {
   std::string delimiters(kCsvDelimiters);
   std::stable_sort(delimiters.begin(), delimiters.end(), [&](char a, char b) {
     return std::count(text.begin(), text.end(), a) > std::count(text.begin(), text.end(), b);
   });
   // The most frequent delimiter is the likeliest, so its error is the one to report.
   auto likeliest = parse_with(text, delimiters[0]);
-  if (likeliest.ok() && !likeliest->rows.empty()) return likeliest;
+  if (likeliest.has_value() && !likeliest->rows.empty()) return likeliest;
   for (const char delimiter : delimiters.substr(1)) {
-    if (auto plan = parse_with(text, delimiter); plan.ok() && !plan->rows.empty()) return plan;
+    if (auto plan = parse_with(text, delimiter); plan.has_value() && !plan->rows.empty())
+      return plan;
   }
   return likeliest;
 }
 
-absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kHashComments));
+Result<ResetPlan> read_reset_plan(const std::string& file) {
+  TRY_ASSIGN(const auto text, as_result(read_text_file(file, kHashComments)));
   auto plan = parse_reset_plan(text);
-  if (plan.ok()) return plan;
-  return absl::InvalidArgumentError(absl::StrCat(file, ", ", plan.status().message()));
+  if (plan) return plan;
+  return input_error(absl::StrCat(file, ", ", message_of(plan.error())));
 }
 
 std::optional<int64_t> parse_whole_number(std::string_view text) {

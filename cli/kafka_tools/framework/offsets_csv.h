@@ -6,14 +6,13 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "cli/kafka_tools/framework/problems.h"
 #include "client/kafka_admin/cluster_port.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -32,8 +31,8 @@ struct ResetPlan {
 std::string csv_name(std::string_view name);
 
 // `text` has LF line endings. An error begins with "line N: ".
-absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text);
-absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file);
+Result<ResetPlan> parse_reset_plan(std::string_view text);
+Result<ResetPlan> read_reset_plan(const std::string& file);
 
 inline constexpr char kTopicNameRule[] =
     "a name of 1 to 249 ASCII letters, digits, '.', '_' and '-'";

@@ -9,13 +9,11 @@
 #include <algorithm>
 #include <iostream>
 
-#include "cli/kafka_tools/framework/exceptions.h"
 #include "client/connection/security_settings.h"
 #include "client/connection/tls_client.h"
 #include "common/config/properties.h"
 #include "common/config/providers.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "common/version.h"
 #include "kafka/errors.h"
 
@@ -31,7 +29,7 @@ std::vector<Flag> with_common(std::vector<Flag> flags) {
 
 std::optional<int> Invocation::read(const std::vector<std::string>& words, size_t commands) {
   auto parsed = parse(flags_, words);
-  if (!parsed.ok()) return misuse(std::string(parsed.status().message()));
+  if (!parsed) return misuse(message_of(parsed.error()));
   Arguments::operator=(*std::move(parsed));
   if (has("help")) {
     streams_.err << help_text(purpose_, flags_);
@@ -67,14 +65,8 @@ int Invocation::missing(const char* flag) const {
   return misuse(absl::StrCat("Missing required argument \"[", flag, "]\""));
 }
 
-int exit_code(const absl::Status& status, std::ostream& out, const char* prefix) {
-  if (status.ok()) return 0;
-  out << prefix << status.message() << '\n';
-  return 1;
-}
-
-absl::StatusOr<Settings> read_settings(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto properties, load_client_settings(file));
+Result<Settings> read_settings(const std::string& file) {
+  TRY_ASSIGN(const auto properties, as_result(load_client_settings(file)));
   for (const ConfigFinding& warning : properties.warnings()) {
     std::cerr << "Warning: " << warning.text << '\n';
   }
@@ -83,10 +75,10 @@ absl::StatusOr<Settings> read_settings(const std::string& file) {
   return out;
 }
 
-absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_view word) {
+Result<std::pair<std::string, std::string>> split_setting(std::string_view word) {
   const size_t equals = word.find('=');
   if (equals == std::string_view::npos || equals == 0) {
-    return absl::InvalidArgumentError(
+    return input_error(
         absl::StrCat("Invalid config \"", std::string(word), "\": it has the form key=value"));
   }
   const std::string key(absl::StripAsciiWhitespace(std::string(word.substr(0, equals))));
@@ -94,14 +86,14 @@ absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_vi
   return std::pair(key, value);
 }
 
-absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& arguments,
-                                                          std::chrono::milliseconds patience) {
+Result<std::unique_ptr<WireCluster>> find_cluster(const Arguments& arguments,
+                                                  std::chrono::milliseconds patience) {
   client::ConnectionSettings settings{
       .bootstrap = arguments.value_or("bootstrap-server", "localhost:9092"),
       .client_id = "barnabas"};
   if (const auto file = arguments.value("command-config")) {
-    ASSIGN_OR_RETURN(Settings properties, read_settings(*file));
-    RETURN_IF_ERROR(annotate(client::take_security_settings(properties, settings), *file));
+    TRY_ASSIGN(Settings properties, read_settings(*file));
+    TRY(as_result(annotate(client::take_security_settings(properties, settings), *file)));
     for (const auto& [key, value] : properties) {
       if (key == "client.id") settings.client_id = value;
       if (int32_t ms = 0; key == "default.api.timeout.ms" && !arguments.has("timeout") &&
@@ -117,48 +109,22 @@ absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& argum
                                   .per_address = patience,
                                   .per_request = true};
   auto cluster = std::make_unique<WireCluster>(settings, timeouts);
-  absl::Status status = cluster->pool().connect();
-  if (const auto result = client::rule_out_tls_error(status, ""); !result) {
-    return absl::Status(status.code(),
-                        absl::StrCat(result.error().came_back, "\nCause: ", result.error().cause,
-                                     "\nNext: ", result.error().next));
+  if (const Result<void> connected = as_result(cluster->pool().connect()); !connected) {
+    Problem problem = connected.error();
+    if (!problem.cause.empty())
+      absl::StrAppend(&problem.came_back, "\nCause: ", problem.cause, "\nNext: ", problem.next);
+    return tool_error(problem.came_back, problem.exit);
   }
-  if (!status.ok()) return status;
   return cluster;
 }
 
-std::string sentence(ErrorCode code, std::optional<std::string_view> message) {
-  if (message.has_value() && !message->empty()) return std::string(*message);
-  const std::string_view known = exception_of(code).sentence;
-  if (!known.empty()) return std::string(known);
-  return absl::StrCat(std::string(kafka::error_name(code)), " (", code, ")");
-}
-
-std::string exception_class(ErrorCode code) {
-  return absl::StrCat("org.apache.kafka.common.errors.", exception_of(code).name);
-}
-
-std::string exception(ErrorCode code, std::optional<std::string_view> message) {
-  return absl::StrCat(exception_class(code), ": ", sentence(code, message));
-}
-
-absl::Status error_status(ErrorCode code, std::optional<std::string_view> message) {
-  return code == ErrorCode::kNone ? absl::OkStatus()
-                                  : absl::InternalError(exception(code, message));
-}
-
-absl::Status status_of(const client::Problem& problem) {
-  if (problem.error_code == ErrorCode::kNone) return absl::UnavailableError(problem.came_back);
-  return absl::InternalError(exception(problem.error_code, std::nullopt));
-}
-
-absl::StatusOr<NamePattern> NamePattern::compile(const std::string& pattern) {
+Result<NamePattern> NamePattern::compile(const std::string& pattern) {
   std::string text =
       absl::StrReplaceAll(absl::StripAsciiWhitespace(pattern), {{",", "|"}, {" ", ""}});
   absl::StrReplaceAll({{"\"|\"", "|"}, {"'|'", "|"}}, &text);  // a list of quoted names
   text.erase(0, text.find_first_not_of("\"'"));
   text.erase(text.find_last_not_of("\"'") + 1);
-  ASSIGN_OR_RETURN(JavaPattern compiled, JavaPattern::compile(text));
+  TRY_ASSIGN(JavaPattern compiled, JavaPattern::compile(text));
   return NamePattern(std::move(compiled));
 }
 

@@ -3,8 +3,6 @@
 
 #pragma once
 
-#include <absl/status/statusor.h>
-
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -16,15 +14,11 @@
 
 #include "cli/kafka_tools/framework/arguments.h"
 #include "cli/kafka_tools/framework/java_pattern.h"
+#include "cli/kafka_tools/framework/problems.h"
 #include "cli/kafka_tools/framework/tools.h"
 #include "client/kafka_admin/wire_cluster.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
-
-using client::error_of;
-using client::Result;
-using kafka::ErrorCode;
 
 using client::CommittedOffset;
 using client::OffsetAnswer;
@@ -55,44 +49,20 @@ class Invocation : public Arguments {
   Streams streams_;
 };
 
-// Prints the error, if there is one, and returns the exit code.
-int exit_code(const absl::Status& status, std::ostream& out, const char* prefix = "");
-
 // The cluster named by --bootstrap-server. Of --command-config, the TLS and SASL settings,
 // client.id and default.api.timeout.ms apply.
-absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(
+Result<std::unique_ptr<WireCluster>> find_cluster(
     const Arguments& arguments,
     std::chrono::milliseconds patience = std::chrono::milliseconds(60'000));
 
 // "key=value" lines of a properties file, and "key=value" words.
-absl::StatusOr<Settings> read_settings(const std::string& file);
-absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_view word);
-
-// An error as one sentence: the broker's message, or else the meaning of the code.
-std::string sentence(ErrorCode code, std::optional<std::string_view> message);
-// The Java class that Kafka's tools name for the code.
-std::string exception_class(ErrorCode code);
-// Both, as its tools print an exception.
-std::string exception(ErrorCode code, std::optional<std::string_view> message);
-
-// That exception as a status, which is OK for code 0.
-absl::Status error_status(ErrorCode code, std::optional<std::string_view> message);
-// A failure of the client, worded as Kafka's tools word it.
-absl::Status status_of(const client::Problem& problem);
-// The same for a result, so that RETURN_IF_ERROR and ASSIGN_OR_RETURN can take it.
-inline absl::Status as_status(const Result<void>& result) {
-  return result.has_value() ? absl::OkStatus() : status_of(result.error());
-}
-template <class T>
-absl::StatusOr<T> as_status(Result<T> result) {
-  if (!result) return status_of(result.error());
-  return *std::move(result);
-}
+Result<Settings> read_settings(const std::string& file);
+Result<std::pair<std::string, std::string>> split_setting(std::string_view word);
 
 // Names that a pattern with ',' for "or" matches, as Kafka's IncludeList does.
 class NamePattern {
  public:
-  static absl::StatusOr<NamePattern> compile(const std::string& pattern);
+  static Result<NamePattern> compile(const std::string& pattern);
   bool matches(std::string_view name) const;
 
  private:

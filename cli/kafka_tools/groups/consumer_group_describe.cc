@@ -69,7 +69,7 @@ void print_rows(const Group& group, const std::vector<OffsetRow>& rows, bool ver
 using EndOffsets = std::map<TopicPartition, OffsetAnswer>;
 
 // Of the partitions that the groups read, except those that are deleted or have no leader.
-absl::StatusOr<EndOffsets> end_offsets(WireCluster& cluster, const std::vector<Group>& groups) {
+Result<EndOffsets> end_offsets(WireCluster& cluster, const std::vector<Group>& groups) {
   std::set<TopicPartition> read;
   for (const Group& group : groups) {
     for (const auto& [id, known] : group.committed) read.insert(id);
@@ -79,7 +79,7 @@ absl::StatusOr<EndOffsets> end_offsets(WireCluster& cluster, const std::vector<G
   }
   if (read.empty()) return EndOffsets();
   std::vector<TopicPartition> ids(read.begin(), read.end());
-  ASSIGN_OR_RETURN(const auto leaders, leaders_of(cluster, ids));
+  TRY_ASSIGN(const auto leaders, leaders_of(cluster, ids));
   std::erase_if(ids, [&](const TopicPartition& id) {
     const auto leader = leaders.find(id);
     return leader == leaders.end() || leader->second < 0;
@@ -171,35 +171,36 @@ void describe_state(const Group& group, bool verbose, Streams streams) {
 
 }  // namespace
 
-absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
+Result<void> describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto names, meant_groups(cluster, arguments));
   const bool verbose = arguments.has("verbose");
   const bool offsets = !arguments.has("members") && !arguments.has("state");
-  return visit_groups(cluster, names, offsets, [&](const std::vector<Group>& groups) {
-    ASSIGN_OR_RETURN(const auto ends, offsets ? end_offsets(cluster, groups) : EndOffsets());
-    for (const Group& group : groups) {
-      if (!group.exists()) {
-        return absl::NotFoundError(group.missing.empty()
-                                       ? exception(ErrorCode::kGroupIdNotFound, std::nullopt)
-                                       : group.missing);
-      }
-      if (group.streams.has_value()) return not_of_type(group, "consumer");
-      if (offsets) {
-        describe_offsets(group, ends, verbose, streams);
-      } else if (arguments.has("members")) {
-        describe_members(group, verbose, streams);
-      } else {
-        describe_state(group, verbose, streams);
-      }
-      const std::string name = escape_text(group.name);
-      if (group.state == "Empty") {
-        streams.err << "\nConsumer group '" + name + "' has no active members.\n";
-      } else if (group.state != "Stable") {
-        streams.err << "\nWarning: Consumer group '" + name + "' is rebalancing.\n";
-      }
-    }
-    return absl::OkStatus();
-  });
+  return visit_groups(
+      cluster, names, offsets, [&](const std::vector<Group>& groups) -> Result<void> {
+        TRY_ASSIGN(const auto ends, offsets ? end_offsets(cluster, groups) : EndOffsets());
+        for (const Group& group : groups) {
+          if (!group.exists()) {
+            return tool_error(group.missing.empty()
+                                  ? exception(ErrorCode::kGroupIdNotFound, std::nullopt)
+                                  : group.missing);
+          }
+          if (group.streams.has_value()) return not_of_type(group, "consumer");
+          if (offsets) {
+            describe_offsets(group, ends, verbose, streams);
+          } else if (arguments.has("members")) {
+            describe_members(group, verbose, streams);
+          } else {
+            describe_state(group, verbose, streams);
+          }
+          const std::string name = escape_text(group.name);
+          if (group.state == "Empty") {
+            streams.err << "\nConsumer group '" + name + "' has no active members.\n";
+          } else if (group.state != "Stable") {
+            streams.err << "\nWarning: Consumer group '" + name + "' is rebalancing.\n";
+          }
+        }
+        return {};
+      });
 }
 
 }  // namespace barnabas::cli::kafka_tools

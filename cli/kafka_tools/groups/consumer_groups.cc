@@ -42,8 +42,8 @@ std::vector<Flag> group_flags() {
   });
 }
 
-absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(auto groups, list_groups(cluster));
+Result<void> list(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(auto groups, list_groups(cluster));
   const bool states = arguments.has("state"), types = arguments.has("type");
   const auto wanted = [](const std::optional<std::string>& words, const std::string& value) {
     if (words.value_or("").empty()) return true;
@@ -75,14 +75,14 @@ absl::Status list(WireCluster& cluster, const Arguments& arguments, Streams stre
       streams.out << escape_text(group.id) << '\n';
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
+Result<void> remove(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto names, meant_groups(cluster, arguments));
   std::vector<std::string> deleted;
   std::map<std::string, std::string> failed;
-  ASSIGN_OR_RETURN(auto codes, as_status(cluster.delete_groups(names)));
+  TRY_ASSIGN(auto codes, cluster.delete_groups(names));
   for (const std::string& name : names) {
     if (const auto code = codes[name]; code == ErrorCode::kNone) {
       deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
@@ -92,7 +92,7 @@ absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams st
     }
   }
   print_deletions("consumer", deleted, failed, streams.out);
-  return absl::OkStatus();
+  return {};
 }
 
 std::string wrong_filters(const Arguments& arguments) {
@@ -137,8 +137,7 @@ std::string contradiction(const Arguments& arguments) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
-                                                      const Arguments& arguments) {
+Result<std::vector<std::string>> meant_groups(WireCluster& cluster, const Arguments& arguments) {
   std::vector<std::string> out;
   if (!arguments.has("all-groups")) {
     for (const std::string& name : arguments.values("group")) {
@@ -146,7 +145,7 @@ absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
     }
     return out;
   }
-  ASSIGN_OR_RETURN(const auto groups, list_groups(cluster));
+  TRY_ASSIGN(const auto groups, list_groups(cluster));
   for (const client::GroupListing& group : groups) out.push_back(group.id);
   return out;
 }
@@ -225,23 +224,24 @@ int consumer_groups(const std::vector<std::string>& words, Streams streams) {
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   if (const std::string wrong = contradiction(call); !wrong.empty()) return call.misuse(wrong);
   const auto patience = call.number_or("timeout", 30'000);
-  if (!patience.ok()) return call.misuse(std::string(patience.status().message()));
+  if (!patience) return call.misuse(message_of(patience.error()));
   const auto cluster = find_cluster(call, std::chrono::milliseconds(*patience));
-  absl::Status status = cluster.status();
-  if (status.ok()) {
-    if (call.has("list")) status = list(**cluster, call, streams);
-    if (call.has("describe")) status = describe_groups(**cluster, call, streams);
-    if (call.has("delete")) status = remove(**cluster, call, streams);
-    if (call.has("reset-offsets")) status = reset_offsets(**cluster, call, streams);
+  Result<void> outcome = without_value(cluster);
+  if (outcome) {
+    if (call.has("list")) outcome = list(**cluster, call, streams);
+    if (call.has("describe")) outcome = describe_groups(**cluster, call, streams);
+    if (call.has("delete")) outcome = remove(**cluster, call, streams);
+    if (call.has("reset-offsets")) outcome = reset_offsets(**cluster, call, streams);
     if (call.has("delete-offsets")) {
-      status = delete_group_offsets(**cluster, call.value_or("group", ""), call.values("topic"),
-                                    streams);
+      outcome = delete_group_offsets(**cluster, call.value_or("group", ""), call.values("topic"),
+                                     streams);
     }
   }
-  if (status.ok()) return 0;
-  if (!status.message().empty()) {
+  if (outcome) return 0;
+  if (!error_text(outcome).empty()) {
     (call.has("export") ? streams.err : streams.out)
-        << "\nError: Executing consumer group command failed due to " << status.message() << '\n';
+        << "\nError: Executing consumer group command failed due to " << message_of(outcome.error())
+        << '\n';
   }
   // Kafka's own tool leaves with 0 here; scripts that look at the exit code want to know.
   return 1;

@@ -3,9 +3,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-#include <absl/status/statusor.h>
-
 #include <functional>
 #include <map>
 #include <string>
@@ -19,23 +16,21 @@
 namespace barnabas::cli::kafka_tools {
 
 // Of an action that has failed and has printed why itself.
-inline absl::Status said_already() { return absl::AbortedError(""); }
+inline Problem said_already() { return tool_error(""); }
 
 // --group, or all for --all-groups.
-absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
-                                                      const Arguments& arguments);
+Result<std::vector<std::string>> meant_groups(WireCluster& cluster, const Arguments& arguments);
 
 // Each value of `flag`, which is "topic" or "topic:0,1".
-absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
-                                                             const Arguments& arguments,
-                                                             const char* flag = "topic");
+Result<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
+                                                     const Arguments& arguments,
+                                                     const char* flag = "topic");
 // --to-datetime or --by-duration, in milliseconds since 1970; nullopt without them. Earlier times
 // give 0, because negative ones have other meanings in ListOffsets.
-absl::StatusOr<std::optional<int64_t>> reset_time_of(const Arguments& arguments);
+Result<std::optional<int64_t>> reset_time_of(const Arguments& arguments);
 // The position that a target other than --from-file names; the start if there is none. `time` is
 // from reset_time_of().
-absl::StatusOr<client::Position> reset_position_of(const Arguments& arguments,
-                                                   std::optional<int64_t> time);
+Result<client::Position> reset_position_of(const Arguments& arguments, std::optional<int64_t> time);
 
 // `kind` is "consumer", "share" or "streams". The names in `deleted` are quoted; `failed` has the
 // reasons.
@@ -54,24 +49,23 @@ std::string wrong_reset_target(const Arguments& arguments);
 // The steps of --reset-offsets that differ between tools. Groups with members are skipped.
 struct ResetSteps {
   // Called before the group is changed. With --from-file, only an error counts.
-  std::function<absl::StatusOr<std::vector<TopicPartition>>(const Group&)> partitions;
+  std::function<Result<std::vector<TopicPartition>>(const Group&)> partitions;
   // Optional. Called with --execute, after the group's offsets were committed.
-  std::function<absl::Status(const Group&)> committed;
+  std::function<Result<void>(const Group&)> committed;
   // The new offsets by group, unless --export is given.
   void (*print)(const std::map<std::string, Offsets>& plan, Streams streams);
 };
-absl::Status reset_groups(WireCluster& cluster, const Arguments& arguments,
+Result<void> reset_groups(WireCluster& cluster, const Arguments& arguments,
                           const std::vector<std::string>& names, const ResetSteps& steps,
                           Streams streams);
 // The offsets that --to-earliest or another target names for `ids`, or --from-file for its rows.
-absl::StatusOr<Offsets> plan_offsets(WireCluster& cluster, const Arguments& arguments,
-                                     const Group& group, std::vector<TopicPartition> ids,
-                                     Streams streams);
+Result<Offsets> plan_offsets(WireCluster& cluster, const Arguments& arguments, const Group& group,
+                             std::vector<TopicPartition> ids, Streams streams);
 // Each of `topics` is "topic" or "topic:0,1".
-absl::Status delete_group_offsets(WireCluster& cluster, const std::string& name,
+Result<void> delete_group_offsets(WireCluster& cluster, const std::string& name,
                                   const std::vector<std::string>& topics, Streams streams);
 
-absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams);
-absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
+Result<void> describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams);
+Result<void> reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

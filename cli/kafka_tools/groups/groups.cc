@@ -26,8 +26,8 @@ std::string shown_type(std::string_view type) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& cluster) {
-  ASSIGN_OR_RETURN(const auto listed, as_status(cluster.list_groups()));
+Result<std::vector<client::GroupListing>> list_groups(WireCluster& cluster) {
+  TRY_ASSIGN(const auto listed, cluster.list_groups());
   std::vector<client::GroupListing> out;
   for (const client::GroupListing& group : listed) {
     if (!is_of_consumers(group.protocol_type)) continue;
@@ -39,12 +39,12 @@ absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& clust
 
 namespace {
 
-absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& name) {
-  if (in.id != name) return absl::DataLossError("the response lacks the group");
+Result<Group> group_of(const client::GroupView& in, const std::string& name) {
+  if (in.id != name) return tool_error("the response lacks the group");
   const auto error = in.code;
   if (in.coordinator.id < 0 && error != ErrorCode::kGroupAuthorizationFailed) {
-    return absl::UnavailableError(absl::StrCat("no coordinator for the group ", escape_text(name),
-                                               ": ", std::string(kafka::error_name(error))));
+    return tool_error(absl::StrCat("no coordinator for the group ", escape_text(name), ": ",
+                                   std::string(kafka::error_name(error))));
   }
   Group out;
   out.name = name;
@@ -54,11 +54,11 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
     out.missing = exception(in.code, escape_text(in.message));
     return out;
   }
-  if (error != ErrorCode::kNone) return error_status(in.code, in.message);
+  if (error != ErrorCode::kNone) return code_error(in.code, in.message);
   if (!is_of_consumers(in.protocol_type) && !in.streams.has_value()) {
-    return absl::InvalidArgumentError(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
-                                                   escape_text(name), " is not a consumer group (",
-                                                   escape_text(in.protocol_type), ")."));
+    return input_error(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
+                                    escape_text(name), " is not a consumer group (",
+                                    escape_text(in.protocol_type), ")."));
   }
   out.state = in.state;
   out.assignor = in.assignor;
@@ -74,60 +74,60 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
   return out;
 }
 
-absl::Status add_committed(WireCluster& cluster, std::vector<Group>& groups) {
+Result<void> add_committed(WireCluster& cluster, std::vector<Group>& groups) {
   std::set<std::string> names;
   for (const Group& group : groups) {
     if (group.exists()) names.insert(group.name);
   }
-  ASSIGN_OR_RETURN(auto offsets, as_status(cluster.committed_by_group(names)));
+  TRY_ASSIGN(auto offsets, cluster.committed_by_group(names));
   for (Group& group : groups) {
     group.committed = std::move(offsets[group.name]);
     for (const auto& [partition, committed] : group.committed) {
-      if (committed.code != ErrorCode::kNone) return error_status(committed.code, std::nullopt);
+      if (committed.code != ErrorCode::kNone) return code_error(committed.code, std::nullopt);
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
 
-absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
+Result<void> visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
                           bool with_offsets,
-                          absl::FunctionRef<absl::Status(const std::vector<Group>&)> visit) {
+                          absl::FunctionRef<Result<void>(const std::vector<Group>&)> visit) {
   for (size_t next = 0; next < names.size();) {
     std::vector<std::string> batch;
     while (next < names.size() && batch.size() < client::kGroupsPerRequest)
       batch.push_back(names[next++]);
-    ASSIGN_OR_RETURN(const auto views, as_status(cluster.describe_groups(batch)));
+    TRY_ASSIGN(const auto views, cluster.describe_groups(batch));
     std::vector<Group> groups;
-    absl::Status described;
-    for (size_t i = 0; i < batch.size() && described.ok(); ++i) {
+    Result<void> described;
+    for (size_t i = 0; i < batch.size() && described.has_value(); ++i) {
       auto group = group_of(views[i], batch[i]);
-      described = group.status();
-      if (group.ok()) groups.push_back(*std::move(group));
+      described = without_value(group);
+      if (group) groups.push_back(*std::move(group));
     }
-    absl::Status status = with_offsets ? add_committed(cluster, groups) : absl::OkStatus();
-    if (status.ok()) status = visit(groups);
-    status.Update(described);
-    if (!status.ok()) return status;
+    Result<void> outcome = with_offsets ? add_committed(cluster, groups) : Result<void>();
+    if (outcome) outcome = visit(groups);
+    keep_first_problem(outcome, described);
+    TRY(outcome);
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status not_of_type(const Group& group, const char* type) {
+Problem not_of_type(const Group& group, const char* type) {
   const std::string why =
       group.exists() ? absl::StrCat(" is not a ", type, " group.") : " not found.";
-  return absl::NotFoundError(
+  return tool_error(
       exception(ErrorCode::kGroupIdNotFound, "Group " + escape_text(group.name) + why));
 }
 
-absl::Status commit_offsets(WireCluster& cluster, const Group& group,
+Result<void> commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets) {
-  ASSIGN_OR_RETURN(const auto errors, as_status(cluster.commit(group.name, offsets)));
+  TRY_ASSIGN(const auto errors, cluster.commit(group.name, offsets));
   for (const auto& [partition, error] : errors) {
-    RETURN_IF_ERROR(error_status(error, std::nullopt));
+    TRY(check_code(error, std::nullopt));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

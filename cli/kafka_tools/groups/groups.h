@@ -3,8 +3,6 @@
 #pragma once
 
 #include <absl/functional/function_ref.h>
-#include <absl/status/status.h>
-#include <absl/status/statusor.h>
 
 #include <cstdint>
 #include <map>
@@ -13,6 +11,7 @@
 #include <vector>
 
 #include "cli/kafka_tools/framework/offsets.h"
+#include "cli/kafka_tools/framework/problems.h"
 #include "client/kafka_admin/group_messages.h"
 #include "client/kafka_admin/wire_cluster.h"
 
@@ -33,15 +32,15 @@ struct Group {
 
 // The consumer groups of every broker, without those of other kinds (Kafka Connect's workers, say).
 // A broker that cannot be asked is an error, as groups would be missing.
-absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& cluster);
+Result<std::vector<client::GroupListing>> list_groups(WireCluster& cluster);
 // Describes the groups in batches and calls `visit` with each batch, in the order of `names`. Stops
 // at the first error; a group that is neither of consumers nor a streams group is one.
-absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
+Result<void> visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
                           bool with_offsets,
-                          absl::FunctionRef<absl::Status(const std::vector<Group>&)> visit);
+                          absl::FunctionRef<Result<void>(const std::vector<Group>&)> visit);
 // The error of a tool for groups of `type`, if the group has another type or does not exist.
-absl::Status not_of_type(const Group& group, const char* type);
-absl::Status commit_offsets(WireCluster& cluster, const Group& group,
+Problem not_of_type(const Group& group, const char* type);
+Result<void> commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -18,13 +18,14 @@ bool has_internal_topic_name(const std::string& application, const std::string& 
   return topic.starts_with(application + "-") && RE2::PartialMatch(topic, suffix);
 }
 
-absl::Status delete_internal_topics(WireCluster& cluster, const std::set<std::string>& names) {
+Result<void> delete_internal_topics(WireCluster& cluster, const std::set<std::string>& names) {
   constexpr int32_t kDeleteTopicsTimeoutMs = 30'000;
-  if (names.empty()) return absl::OkStatus();
+  if (names.empty()) return {};
   kafka::DeleteTopicsRequest request;
   request.timeout_ms = kDeleteTopicsTimeoutMs;
   for (const std::string& name : names) request.topics.emplace_back().name = name;
-  ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::DeleteTopicsResponse>(request));
+  TRY_ASSIGN(const auto response,
+             as_result(cluster.pool().ask<kafka::DeleteTopicsResponse>(request)));
   std::vector<std::string> errors;
   for (const auto& topic : response.body.responses) {
     const auto error = error_of(topic);
@@ -34,7 +35,7 @@ absl::Status delete_internal_topics(WireCluster& cluster, const std::set<std::st
     errors.push_back(absl::StrCat("deleting topic ", std::string(topic.name.value_or("")), ": ",
                                   exception(error_of(topic), topic.error_message)));
   }
-  return errors.empty() ? absl::OkStatus() : absl::AbortedError(absl::StrJoin(errors, "\nERROR: "));
+  return errors.empty() ? Result<void>() : tool_error(absl::StrJoin(errors, "\nERROR: "));
 }
 
 }  // namespace barnabas::cli::kafka_tools

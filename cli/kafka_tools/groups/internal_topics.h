@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include <set>
 #include <string>
 
@@ -15,6 +13,6 @@ namespace barnabas::cli::kafka_tools {
 bool has_internal_topic_name(const std::string& application, const std::string& topic);
 
 // A topic that does not exist counts as deleted.
-absl::Status delete_internal_topics(WireCluster& cluster, const std::set<std::string>& names);
+Result<void> delete_internal_topics(WireCluster& cluster, const std::set<std::string>& names);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -34,9 +34,9 @@ class ApplicationReset {
   ApplicationReset(WireCluster& cluster, const Arguments& arguments, std::ostream& out)
       : cluster_(cluster), arguments_(arguments), out_(out) {}
 
-  absl::Status run() {
-    RETURN_IF_ERROR(read_cluster());
-    ASSIGN_OR_RETURN(const TopicNames internal, internal_topics());
+  Result<void> run() {
+    TRY(read_cluster());
+    TRY_ASSIGN(const TopicNames internal, internal_topics());
     const bool execute = !arguments_.has("dry-run");
     if (!members_.empty()) {
       out_ << "Force deleting all active members in the group: " << shown_id_ << '\n';
@@ -46,51 +46,50 @@ class ApplicationReset {
               "Tool----\n";
     }
     const bool all_exist = print_topics();
-    RETURN_IF_ERROR(plan_input());
-    RETURN_IF_ERROR(plan_intermediate());
+    TRY(plan_input());
+    TRY(plan_intermediate());
     if (execute && !members_.empty()) {
-      RETURN_IF_ERROR(group_.streams.has_value() ? remove_streams_members() : remove_members());
+      TRY(group_.streams.has_value() ? remove_streams_members() : remove_members());
     }
     if (!plan_.empty()) {
-      if (execute) RETURN_IF_ERROR(commit_offsets(cluster_, group_, plan_));
+      if (execute) TRY(commit_offsets(cluster_, group_, plan_));
       out_ << "Done.\n";
     }
     out_ << "Deleting " << (chosen_.empty() ? "inferred" : "specified") << " internal topics "
          << bracketed(internal) << '\n';
-    if (execute)
-      RETURN_IF_ERROR(delete_internal_topics(cluster_, {internal.begin(), internal.end()}));
+    if (execute) TRY(delete_internal_topics(cluster_, {internal.begin(), internal.end()}));
     out_ << "Done.\n";
-    return all_exist ? absl::OkStatus() : absl::NotFoundError("some topics were not found");
+    return all_exist ? Result<void>() : tool_error("some topics were not found");
   }
 
  private:
-  absl::Status read_cluster() {
-    RETURN_IF_ERROR(
-        visit_groups(cluster_, {id_}, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
-          if (!groups.empty()) group_ = groups.front();
-          return absl::OkStatus();
-        }));
+  Result<void> read_cluster() {
+    TRY(visit_groups(cluster_, {id_}, /*with_offsets=*/true,
+                     [&](const std::vector<Group>& groups) -> Result<void> {
+                       if (!groups.empty()) group_ = groups.front();
+                       return {};
+                     }));
     if (!group_.members.empty()) {
       if (!arguments_.has("force")) {
-        return absl::FailedPreconditionError(
+        return tool_error(
             absl::StrCat("Consumer group '", shown_id_, "' is still active, with member ",
                          group_.members.front().id,
                          ". Stop all instances of the application. Then wait for their sessions to "
                          "end, or use --force."));
       }
       // The ids in group_ are escaped.
-      ASSIGN_OR_RETURN(const auto views, as_status(cluster_.describe_groups({id_})));
+      TRY_ASSIGN(const auto views, cluster_.describe_groups({id_}));
       members_ = views.front().members;
     }
-    ASSIGN_OR_RETURN(const auto metadata, cluster_.pool().metadata(std::nullopt));
+    TRY_ASSIGN(const auto metadata, as_result(cluster_.pool().metadata(std::nullopt)));
     for (const auto& topic : metadata.body.topics) {
       partition_counts_.emplace(topic.name.value_or(""),
                                 static_cast<int32_t>(topic.partitions.size()));
     }
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::StatusOr<TopicNames> internal_topics() const {
+  Result<TopicNames> internal_topics() const {
     TopicNames inferred;
     for (const auto& [name, count] : partition_counts_) {
       if (std::ranges::count(input_, name) + std::ranges::count(intermediate_, name) > 0) continue;
@@ -98,9 +97,9 @@ class ApplicationReset {
     }
     for (const std::string& name : chosen_) {
       if (std::ranges::binary_search(inferred, name)) continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat("--internal-topics: ", escape_text(name),
-                       " is not one of the application's internal topics ", bracketed(inferred)));
+      return input_error(absl::StrCat("--internal-topics: ", escape_text(name),
+                                      " is not one of the application's internal topics ",
+                                      bracketed(inferred)));
     }
     return chosen_.empty() ? inferred : chosen_;
   }
@@ -134,44 +133,43 @@ class ApplicationReset {
     return ids;
   }
 
-  absl::Status plan_input() {
+  Result<void> plan_input() {
     const std::vector<TopicPartition> ids = unplanned_partitions(input_);
-    if (ids.empty()) return absl::OkStatus();
+    if (ids.empty()) return {};
     out_ << "Following input topics offsets will be reset to (for consumer group " << shown_id_
          << ")\n";
-    ASSIGN_OR_RETURN(const std::optional<int64_t> time, reset_time_of(arguments_));
+    TRY_ASSIGN(const std::optional<int64_t> time, reset_time_of(arguments_));
     if (const auto path = arguments_.value("from-file")) {
-      ASSIGN_OR_RETURN(const ResetPlan file, read_reset_plan(*path));
+      TRY_ASSIGN(const ResetPlan file, read_reset_plan(*path));
       from_file_ = file.offsets_of(id_);
     }
     std::map<TopicPartition, OffsetAnswer> at_time;
     if (time.has_value()) {
-      ASSIGN_OR_RETURN(at_time, list_offsets(cluster_, ids, *time));
+      TRY_ASSIGN(at_time, list_offsets(cluster_, ids, *time));
     }
-    ASSIGN_OR_RETURN(const auto starts, list_offsets(cluster_, ids, kEarliest));
-    ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster_, ids, kLatest));
+    TRY_ASSIGN(const auto starts, list_offsets(cluster_, ids, kEarliest));
+    TRY_ASSIGN(const auto ends, list_offsets(cluster_, ids, kLatest));
     for (const TopicPartition& id : ids) {
       client::KnownOffsets known{
           .start = starts.at(id).offset, .end = ends.at(id).offset, .at_time = at_time[id].offset};
       if (group_.committed.contains(id)) known.current = group_.committed.at(id).offset;
-      ASSIGN_OR_RETURN(const client::Position position, position_of(id, time));
+      TRY_ASSIGN(const client::Position position, position_of(id, time));
       plan_[id] = new_offset(id, position, known);
     }
     for (const auto& [id, offset] : plan_) {
       out_ << "Topic: " << id.topic << " Partition: " << id.partition << " Offset: " << offset
            << '\n';
     }
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::StatusOr<client::Position> position_of(const TopicPartition& id,
-                                               std::optional<int64_t> time) const {
+  Result<client::Position> position_of(const TopicPartition& id,
+                                       std::optional<int64_t> time) const {
     const auto path = arguments_.value("from-file");
     if (!path.has_value()) return reset_position_of(arguments_, time);
     if (from_file_.contains(id))
       return client::Position{client::Position::Kind::kOffset, from_file_.at(id)};
-    return absl::NotFoundError(
-        absl::StrCat(*path, " has no offset for ", id.topic, "-", id.partition));
+    return tool_error(absl::StrCat(*path, " has no offset for ", id.topic, "-", id.partition));
   }
 
   int64_t new_offset(const TopicPartition& id, const client::Position& position,
@@ -192,20 +190,20 @@ class ApplicationReset {
     return offset;
   }
 
-  absl::Status plan_intermediate() {
+  Result<void> plan_intermediate() {
     const std::vector<TopicPartition> ids = unplanned_partitions(intermediate_);
-    if (ids.empty()) return absl::OkStatus();
+    if (ids.empty()) return {};
     out_ << "Following intermediate topics offsets will be reset to end (for consumer group "
          << shown_id_ << ")\n";
-    ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster_, ids, kLatest));
+    TRY_ASSIGN(const auto ends, list_offsets(cluster_, ids, kLatest));
     for (const auto& [id, end] : ends) {
       out_ << "Topic: " << id.topic << '\n';
       plan_[id] = end.offset;
     }
-    return absl::OkStatus();
+    return {};
   }
 
-  absl::Status remove_members() {
+  Result<void> remove_members() {
     kafka::LeaveGroupRequest request;
     request.group_id = id_;
     for (const GroupMember& member : members_) {
@@ -223,11 +221,11 @@ class ApplicationReset {
       }
       return client::CoordinatorReply{error_of(response.body)};
     };
-    return as_status(cluster_.pool().ask_coordinator(id_, "remove the members", leave));
+    return cluster_.pool().ask_coordinator(id_, "remove the members", leave);
   }
 
   // LeaveGroup does not apply to a streams group. A member leaves with its last heartbeat.
-  absl::Status remove_streams_members() {
+  Result<void> remove_streams_members() {
     constexpr int32_t kLeaveEpoch = -1;
     kafka::StreamsGroupHeartbeatRequest request;
     request.group_id = id_;
@@ -244,7 +242,7 @@ class ApplicationReset {
       }
       return client::CoordinatorReply{};
     };
-    return as_status(cluster_.pool().ask_coordinator(id_, "remove the members", leave));
+    return cluster_.pool().ask_coordinator(id_, "remove the members", leave);
   }
 
   WireCluster& cluster_;
@@ -296,9 +294,8 @@ int streams_application_reset(const std::vector<std::string>& words, Streams str
         "--by-duration and --from-file");
   }
   const auto cluster = find_cluster(call);
-  return exit_code(
-      cluster.ok() ? ApplicationReset(**cluster, call, streams.out).run() : cluster.status(),
-      streams.err, "ERROR: ");
+  return exit_code(cluster ? ApplicationReset(**cluster, call, streams.out).run() : cluster.error(),
+                   streams.err, "ERROR: ");
 }
 
 }  // namespace barnabas::cli::kafka_tools

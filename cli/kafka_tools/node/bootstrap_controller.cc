@@ -8,7 +8,6 @@
 #include "client/connection/addresses.h"
 #include "client/connection/security_settings.h"
 #include "client/find_brokers.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -27,25 +26,22 @@ std::optional<std::string> take_flag(std::vector<std::string>& words, const std:
   return std::nullopt;
 }
 
-absl::StatusOr<std::string> brokers_of(const std::string& controllers,
-                                       std::vector<std::string> words) {
+Result<std::string> brokers_of(const std::string& controllers, std::vector<std::string> words) {
   client::ConnectionSettings settings{.controllers = client::split_addresses(controllers)};
   if (settings.controllers.empty() || take_flag(words, "--bootstrap-server").has_value()) {
-    return absl::InvalidArgumentError(
-        "Give either --bootstrap-server or --bootstrap-controller, as HOST:PORT");
+    return input_error("Give either --bootstrap-server or --bootstrap-controller, as HOST:PORT");
   }
   for (const char* flag : {"--command-config", "-c", "--config"}) {
     const auto file = take_flag(words, flag);
     if (!file.has_value()) continue;
-    ASSIGN_OR_RETURN(Settings properties, read_settings(*file));
-    RETURN_IF_ERROR(annotate(client::take_security_settings(properties, settings), *file));
+    TRY_ASSIGN(Settings properties, read_settings(*file));
+    TRY(as_result(annotate(client::take_security_settings(properties, settings), *file)));
     break;
   }
   client::AdminClient admin = client::connect_controllers(settings, kControllerTimeout);
   const Result<std::string> brokers = client::find_brokers(admin);
   if (brokers) return brokers.value();
-  return absl::UnavailableError("Could not " + brokers.error().tried + ": " +
-                                brokers.error().came_back);
+  return tool_error("Could not " + brokers.error().tried + ": " + brokers.error().came_back);
 }
 
 }  // namespace
@@ -55,8 +51,8 @@ int run_through_controllers(decltype(Tool::run) tool, std::vector<std::string> w
   std::optional<std::string> controllers = take_flag(words, "--bootstrap-controller");
   if (!controllers.has_value() && tool == cluster) controllers = take_flag(words, "-C");
   if (!controllers.has_value()) return tool(words, streams);
-  const absl::StatusOr<std::string> brokers = brokers_of(*controllers, words);
-  if (!brokers.ok()) return exit_code(brokers.status(), streams.err);
+  const Result<std::string> brokers = brokers_of(*controllers, words);
+  if (!brokers) return exit_code(brokers.error(), streams.err);
   words.insert(words.begin(), "--bootstrap-server=" + *brokers);
   return tool(words, streams);
 }

@@ -11,7 +11,6 @@
 #include "cli/kafka_tools/node/node_tools.h"
 #include "common/bytes.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "kafka/records/marker.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/log/segment/batch_scanner.h"
@@ -74,20 +73,20 @@ void print_dumped_record(const kafka::BatchView& batch, const kafka::RecordView&
   out << '\n';
 }
 
-absl::Status dump_segment(const storage::File& file, const Arguments& arguments,
+Result<void> dump_segment(const storage::File& file, const Arguments& arguments,
                           std::ostream& out) {
-  ASSIGN_OR_RETURN(const int64_t max_bytes, arguments.number_or("max-bytes", INT64_MAX));
+  TRY_ASSIGN(const int64_t max_bytes, arguments.number_or("max-bytes", INT64_MAX));
   const uint64_t end =
       std::min(file.size(), static_cast<uint64_t>(std::max<int64_t>(max_bytes, 0)));
   const auto read = [&](uint64_t at, absl::Span<char> into) { return file.read(at, into); };
   storage::BatchScanner batches(read, 0, end);
   const bool records = arguments.has("deep-iteration") || prints_payloads(arguments);
-  absl::Status damage;
+  Result<void> damage;
   while (true) {
-    const absl::StatusOr<std::optional<kafka::BatchView>> next = batches.next();
+    const auto next = batches.next();
     if (!next.ok()) {
       if (end < file.size() && absl::IsOutOfRange(next.status())) return damage;
-      return absl::DataLossError(
+      return tool_error(
           absl::StrCat("Found ", file.size() - batches.position(), " invalid bytes at the end"));
     }
     const std::optional<kafka::BatchView>& batch = *next;
@@ -99,8 +98,8 @@ absl::Status dump_segment(const storage::File& file, const Arguments& arguments,
         print_dumped_record(*batch, record, arguments, out);
       });
     }
-    if (!wrong.empty() && damage.ok()) {
-      damage = absl::DataLossError(absl::StrCat("position ", batches.position(), ": ", wrong));
+    if (!wrong.empty() && damage.has_value()) {
+      damage = tool_error(absl::StrCat("position ", batches.position(), ": ", wrong));
     }
   }
 }
@@ -111,28 +110,28 @@ struct DumpedIndexEntry {
 };
 
 // Each entry must name a batch of the segment beside the index. The entries are in order.
-absl::Status verify_index(const std::string& path, const std::vector<DumpedIndexEntry>& entries,
+Result<void> verify_index(const std::string& path, const std::vector<DumpedIndexEntry>& entries,
                           bool by_time) {
   storage::PosixDisk disk(nullptr);
   const std::string segment = path.substr(0, path.rfind('.')).append(storage::kLogSuffix);
-  ASSIGN_OR_RETURN(const storage::FilePtr file, disk.open(segment, storage::OpenMode::kRead));
+  TRY_ASSIGN(const storage::FilePtr file, as_result(disk.open(segment, storage::OpenMode::kRead)));
   const auto read = [&](uint64_t at, absl::Span<char> into) { return file->read(at, into); };
   storage::BatchScanner batches(read, 0, file->size());
   for (const DumpedIndexEntry& entry : entries) {
     std::optional<kafka::BatchView> batch;
     do {
-      ASSIGN_OR_RETURN(batch, batches.next());
+      TRY_ASSIGN(batch, as_result(batches.next()));
     } while (batch.has_value() && batch->last_offset() < Offset{entry.offset});
     if (!batch.has_value() || entry.value != (by_time ? batch->max_timestamp()
                                                       : static_cast<int64_t>(batches.position()))) {
-      return absl::DataLossError(
+      return tool_error(
           absl::StrCat("the entry for offset ", entry.offset, " does not match the segment"));
     }
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status dump_index(const std::string& path, const std::string& bytes, Offset base,
+Result<void> dump_index(const std::string& path, const std::string& bytes, Offset base,
                         const Arguments& arguments, std::ostream& out) {
   const bool by_time = path.ends_with(storage::kTimeIndexSuffix);
   const bool checks = arguments.count({"index-sanity-check", "verify-index-only"}) > 0;
@@ -146,8 +145,7 @@ absl::Status dump_index(const std::string& path, const std::string& bytes, Offse
     if (checks) {
       if (offset < base.value() ||
           (at > 0 && (offset <= entries.back().offset || value <= entries.back().value))) {
-        return absl::DataLossError(
-            absl::StrCat("the entry for offset ", offset, " is out of order"));
+        return tool_error(absl::StrCat("the entry for offset ", offset, " is out of order"));
       }
       entries.push_back({offset, value});
     } else if (by_time) {
@@ -156,27 +154,27 @@ absl::Status dump_index(const std::string& path, const std::string& bytes, Offse
       out << "offset: " << offset << " position: " << value << '\n';
     }
   }
-  if (bytes.size() % entry_size != 0) return absl::DataLossError("the last entry is incomplete");
-  if (arguments.has("verify-index-only")) RETURN_IF_ERROR(verify_index(path, entries, by_time));
+  if (bytes.size() % entry_size != 0) return tool_error("the last entry is incomplete");
+  if (arguments.has("verify-index-only")) TRY(verify_index(path, entries, by_time));
   if (arguments.has("index-sanity-check")) out << path << " passed sanity check.\n";
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status dump_aborted(const std::string& bytes, std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto entries, storage::parse_txn_index(bytes));
+Result<void> dump_aborted(const std::string& bytes, std::ostream& out) {
+  TRY_ASSIGN(const auto entries, as_result(storage::parse_txn_index(bytes)));
   for (const storage::AbortedTransaction& entry : entries) {
     out << "version: 0 producerId: " << entry.producer << " firstOffset: " << entry.first
         << " lastOffset: " << entry.last << " lastStableOffset: " << entry.last_stable << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status dump_file(const std::string& path, const Arguments& arguments, std::ostream& out) {
+Result<void> dump_file(const std::string& path, const Arguments& arguments, std::ostream& out) {
   storage::PosixDisk disk(nullptr);
   const std::string name = path.substr(path.rfind('/') + 1);
   out << "Dumping " << path << '\n';
   if (const auto base = storage::parse_offset_name(name, storage::kLogSuffix)) {
-    ASSIGN_OR_RETURN(const storage::FilePtr file, disk.open(path, storage::OpenMode::kRead));
+    TRY_ASSIGN(const storage::FilePtr file, as_result(disk.open(path, storage::OpenMode::kRead)));
     out << "Log starting offset: " << *base << '\n';
     return dump_segment(*file, arguments, out);
   }
@@ -184,17 +182,16 @@ absl::Status dump_file(const std::string& path, const Arguments& arguments, std:
        {storage::kOffsetIndexSuffix, storage::kTimeIndexSuffix, storage::kTxnIndexSuffix}) {
     const std::optional<Offset> base = storage::parse_offset_name(name, suffix);
     if (!base.has_value()) continue;
-    const absl::StatusOr<std::string> bytes = storage::read_file(disk, path);
+    const auto bytes = storage::read_file(disk, path);
     if (absl::IsNotFound(bytes.status())) {
-      return absl::NotFoundError(
+      return tool_error(
           "there is no such file. A broker writes a segment's indexes when it rolls or stops");
     }
-    RETURN_IF_ERROR(bytes.status());
+    TRY(as_result(bytes.status()));
     if (suffix == storage::kTxnIndexSuffix) return dump_aborted(*bytes, out);
     return dump_index(path, *bytes, *base, arguments, out);
   }
-  return absl::InvalidArgumentError(
-      "the name must be 20 digits and .log, .index, .timeindex or .txnindex");
+  return input_error("the name must be 20 digits and .log, .index, .timeindex or .txnindex");
 }
 
 }  // namespace
@@ -225,9 +222,9 @@ int dump_log(const std::vector<std::string>& words, Streams streams) {
   }
   int code = 0;
   for (const std::string& path : files) {
-    const absl::Status status = dump_file(path, call, streams.out);
-    if (status.ok()) continue;
-    streams.err << path << ": " << status.message() << '\n';
+    const Result<void> outcome = dump_file(path, call, streams.out);
+    if (outcome) continue;
+    streams.err << path << ": " << message_of(outcome.error()) << '\n';
     code = 1;
   }
   return code;

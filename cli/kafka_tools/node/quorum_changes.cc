@@ -8,7 +8,6 @@
 #include "cli/server/plan.h"
 #include "cli/server/quorum.h"
 #include "common/process/process.h"
-#include "common/status.h"
 #include "common/uuid.h"
 #include "kafka/messages/add_raft_voter.h"
 #include "kafka/messages/remove_raft_voter.h"
@@ -22,30 +21,29 @@ constexpr char kQuorumChangePurpose[] =
 constexpr int32_t kAddVoterTimeoutMs = 30'000;
 
 template <class Response, class Request>
-absl::Status change_voters(const Arguments& arguments, const Request& request) {
-  if (arguments.has("dry-run")) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto brokers, find_cluster(arguments));
-  ASSIGN_OR_RETURN(const auto response, brokers->pool().template ask<Response>(request));
-  return error_status(error_of(response.body), response.body.error_message);
+Result<void> change_voters(const Arguments& arguments, const Request& request) {
+  if (arguments.has("dry-run")) return {};
+  TRY_ASSIGN(const auto brokers, find_cluster(arguments));
+  TRY_ASSIGN(const auto response, as_result(brokers->pool().template ask<Response>(request)));
+  return check_code(error_of(response.body), response.body.error_message);
 }
 
-absl::Status add_controller(const Arguments& arguments, Streams streams) {
+Result<void> add_controller(const Arguments& arguments, Streams streams) {
   const std::string file = arguments.value_or("command-config", "");
   if (file.empty()) {
-    return absl::InvalidArgumentError("--command-config must name the new controller's file");
+    return input_error("--command-config must name the new controller's file");
   }
   const server::ServerPlan plan =
       server::plan_server(server::read_node_settings({.file = file, .environment = environment()}));
-  if (!plan.has_layout) return first_errors(plan.findings);
+  if (!plan.has_layout) return as_problem(first_errors(plan.findings));
   const server::NodeLayout& layout = plan.layout;
   if (!layout.is_controller) {
-    return absl::InvalidArgumentError(file + " has no controller in process.roles");
+    return input_error(file + " has no controller in process.roles");
   }
-  ASSIGN_OR_RETURN(auto directories, server::inspect_directories(layout));
-  const absl::StatusOr<Uuid> directory = Uuid::parse(directories[0].identity["directory.id"]);
+  TRY_ASSIGN(auto directories, as_result(server::inspect_directories(layout)));
+  const auto directory = Uuid::parse(directories[0].identity["directory.id"]);
   if (!directory.ok()) {
-    return absl::FailedPreconditionError(directories[0].path +
-                                         " is not formatted. Start the new controller first");
+    return tool_error(directories[0].path + " is not formatted. Start the new controller first");
   }
   const server::Listener address{layout.controller_listener.name,
                                  server::controller_address(layout, plan.bootstrap.voters)};
@@ -58,25 +56,25 @@ absl::Status add_controller(const Arguments& arguments, Streams streams) {
   listener.name = address.name;
   listener.host = address.endpoint.host;
   listener.port = address.endpoint.port;
-  RETURN_IF_ERROR(change_voters<kafka::AddRaftVoterResponse>(arguments, request));
+  TRY(change_voters<kafka::AddRaftVoterResponse>(arguments, request));
   streams.out << (arguments.has("dry-run") ? "DRY RUN of adding" : "Added") << " controller "
               << layout.id << " with directory id " << *directory
               << " and endpoints: " << server::format_listeners({address}) << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status remove_controller(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const int64_t id, arguments.number_or("controller-id", -1));
+Result<void> remove_controller(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const int64_t id, arguments.number_or("controller-id", -1));
   const auto directory = Uuid::parse(arguments.value_or("controller-directory-id", ""));
   if (id < 0 || id > INT32_MAX || !directory.ok()) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "Give --controller-id and --controller-directory-id, as describe --status shows them");
   }
   kafka::RemoveRaftVoterRequest request;
   request.cluster_id.reset();
   request.voter_id = static_cast<int32_t>(id);
   request.voter_directory_id = *directory;
-  RETURN_IF_ERROR(change_voters<kafka::RemoveRaftVoterResponse>(arguments, request));
+  TRY(change_voters<kafka::RemoveRaftVoterResponse>(arguments, request));
   streams.out << (arguments.has("dry-run") ? "DRY RUN of removing" : "Removed")
               << " KRaft controller " << id << " with directory id " << *directory << '\n';
   // A controller has no registration besides its place in the voter set.
@@ -84,7 +82,7 @@ absl::Status remove_controller(const Arguments& arguments, Streams streams) {
     streams.out << (arguments.has("dry-run") ? "DRY RUN of unregistering" : "Unregistered")
                 << " KRaft controller " << id << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
@@ -105,9 +103,9 @@ int quorum_tool(const std::vector<std::string>& words, Streams streams) {
   Invocation call(kQuorumChangePurpose, flags, streams);
   if (const auto code = call.read(words, /*commands=*/1)) return *code;
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
-  const absl::Status status =
+  const Result<void> outcome =
       adds ? add_controller(call, streams) : remove_controller(call, streams);
-  return exit_code(status, streams.err);
+  return exit_code(outcome, streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -10,7 +10,6 @@
 #include <map>
 #include <optional>
 
-#include "common/status.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/messages.h"
 #include "security/sasl/scram.h"
@@ -20,12 +19,12 @@ namespace {
 
 using ScramFields = std::map<std::string, std::string>;
 
-absl::Status scram_error(const std::string& why) {
-  return absl::InvalidArgumentError(absl::StrCat(
-      "Invalid --add-scram: ", why, ". The form is 'SCRAM-SHA-512=[name=NAME,password=SECRET]'"));
+Problem scram_error(const std::string& why) {
+  return input_error(absl::StrCat("Invalid --add-scram: ", why,
+                                  ". The form is 'SCRAM-SHA-512=[name=NAME,password=SECRET]'"));
 }
 
-absl::StatusOr<ScramFields> parse_scram_fields(absl::string_view rest) {
+Result<ScramFields> parse_scram_fields(absl::string_view rest) {
   ScramFields fields;
   while (!rest.empty()) {
     const size_t sign = rest.find('=');
@@ -45,7 +44,7 @@ absl::StatusOr<ScramFields> parse_scram_fields(absl::string_view rest) {
   return fields;
 }
 
-absl::StatusOr<ScramCredential> credential_of(ScramHash hash, ScramFields& fields) {
+Result<ScramCredential> credential_of(ScramHash hash, ScramFields& fields) {
   int32_t iterations = sasl::kMinIterations;
   if (fields.contains("iterations") &&
       (!absl::SimpleAtoi(fields["iterations"], &iterations) || iterations < sasl::kMinIterations ||
@@ -78,7 +77,7 @@ absl::StatusOr<ScramCredential> credential_of(ScramHash hash, ScramFields& field
 
 }  // namespace
 
-absl::Status add_scram_argument(const std::string& text, ScramUsers& users) {
+Result<void> add_scram_argument(const std::string& text, ScramUsers& users) {
   absl::string_view rest = absl::StripAsciiWhitespace(text);
   std::optional<ScramHash> hash;
   for (const ScramHash one : sasl::kScramHashes) {
@@ -88,14 +87,14 @@ absl::Status add_scram_argument(const std::string& text, ScramUsers& users) {
   if (!absl::ConsumePrefix(&rest, "=[") || !absl::ConsumeSuffix(&rest, "]")) {
     return scram_error("the brackets are missing");
   }
-  ASSIGN_OR_RETURN(ScramFields fields, parse_scram_fields(rest));
+  TRY_ASSIGN(ScramFields fields, parse_scram_fields(rest));
   const std::string name = fields["name"];
-  if (const absl::Status status = sasl::check_user_name(name); !status.ok()) {
-    return scram_error(std::string(status.message()));
+  if (const Result<void> outcome = as_result(sasl::check_user_name(name)); !outcome) {
+    return scram_error(message_of(outcome.error()));
   }
-  ASSIGN_OR_RETURN(ScramCredential credential, credential_of(*hash, fields));
+  TRY_ASSIGN(ScramCredential credential, credential_of(*hash, fields));
   users[name][*hash] = std::move(credential);
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -11,7 +11,8 @@ namespace {
 
 TEST(AddScram, TakesAPasswordOrASaltedPassword) {
   ScramUsers users;
-  ASSERT_TRUE(add_scram_argument("SCRAM-SHA-256=[name=\"ann\", password=\"a,b=]\"]", users).ok());
+  ASSERT_TRUE(
+      add_scram_argument("SCRAM-SHA-256=[name=\"ann\", password=\"a,b=]\"]", users).has_value());
   EXPECT_TRUE(
       sasl::matches_password(ScramHash::kSha256, users["ann"][ScramHash::kSha256], "a,b=]"));
   const std::string salted = sasl::salt_password(ScramHash::kSha512, "secret", "salt", 8192);
@@ -19,7 +20,7 @@ TEST(AddScram, TakesAPasswordOrASaltedPassword) {
                                  "saltedpassword=" +
                                      absl::Base64Escape(salted) + "]",
                                  users)
-                  .ok());
+                  .has_value());
   EXPECT_TRUE(
       sasl::matches_password(ScramHash::kSha512, users["ann"][ScramHash::kSha512], "secret"));
   EXPECT_EQ(users["ann"].size(), 2U);
@@ -32,7 +33,7 @@ TEST(AddScram, RefusesIncompleteCredentials) {
         "SCRAM-SHA-256=[name=a,password=b,c]", "SCRAM-SHA-256=[name=a,password=b,iterations=1]",
         "SCRAM-SHA-256=[name=a,salt=YQ==,saltedpassword=YQ==]"}) {
     ScramUsers users;
-    EXPECT_FALSE(add_scram_argument(text, users).ok()) << text;
+    EXPECT_FALSE(add_scram_argument(text, users).has_value()) << text;
     EXPECT_TRUE(users.empty()) << text;
   }
 }
@@ -43,9 +44,9 @@ TEST(AddScram, NoErrorShowsThePassword) {
     std::string text = "SCRAM-SHA-256=[name=ann,password=\"hunter2\"]";
     for (int i = 0; i < 2; ++i) text[random->below(text.size())] = "[]=,\" "[random->below(6)];
     ScramUsers users;
-    const absl::Status status = add_scram_argument(text, users);
-    EXPECT_EQ(status.ToString().find("hunter"), std::string::npos) << text;
-    EXPECT_EQ(users.size(), status.ok() ? 1U : 0U) << text;
+    const Result<void> outcome = add_scram_argument(text, users);
+    EXPECT_EQ(error_text(outcome).find("hunter"), std::string::npos) << text;
+    EXPECT_EQ(users.size(), outcome.has_value() ? 1U : 0U) << text;
   }
 }
 

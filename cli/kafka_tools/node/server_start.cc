@@ -113,7 +113,7 @@ int server_start(const std::vector<std::string>& words, Streams streams) {
   server::Sources sources{.file = call.rest()[0], .environment = environment()};
   for (const std::string& word : call.values("override")) {
     const auto setting = split_setting(word);
-    if (!setting.ok()) return call.misuse("--override takes key=value");
+    if (!setting) return call.misuse("--override takes key=value");
     sources.overrides.push_back(*setting);
   }
   const auto failed = [&](const Problem& problem) {

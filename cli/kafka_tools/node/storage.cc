@@ -14,7 +14,6 @@
 #include "cli/server/quorum.h"
 #include "common/process/process.h"
 #include "common/random.h"
-#include "common/status.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -46,46 +45,46 @@ std::vector<Flag> storage_flags() {
   };
 }
 
-absl::Status choose_founders(const Arguments& arguments, const server::NodeLayout& layout,
+Result<void> choose_founders(const Arguments& arguments, const server::NodeLayout& layout,
                              controller::Bootstrap& bootstrap) {
   const bool standalone = arguments.has("standalone");
   const bool listed = arguments.has("initial-controllers");
   bootstrap.joins = arguments.has("no-initial-controllers");
   if (int{standalone} + int{listed} + int{bootstrap.joins} > 1) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "Give only one of --standalone, --initial-controllers and --no-initial-controllers");
   }
   if (standalone && !layout.is_controller) {
-    return absl::InvalidArgumentError("--standalone needs controller in process.roles");
+    return input_error("--standalone needs controller in process.roles");
   }
   const ControllerId self{layout.id};
   if (standalone) bootstrap.voters[self] = server::controller_address(layout, {});
   if (listed) {
-    ASSIGN_OR_RETURN(bootstrap.voters, server::parse_initial_controllers(
-                                           arguments.value_or("initial-controllers", "")));
+    TRY_ASSIGN(bootstrap.voters, as_result(server::parse_initial_controllers(
+                                     arguments.value_or("initial-controllers", ""))));
   }
   const auto same_id = [](const auto& one, const auto& other) { return one.first == other.first; };
   if ((standalone || listed) && !layout.static_voters.empty() &&
       !std::ranges::equal(bootstrap.voters, layout.static_voters, same_id)) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "controller.quorum.voters names other controllers. Remove that line or this flag");
   }
   if (listed && !bootstrap.voters.contains(self)) {
     bootstrap.voters.clear();
     bootstrap.joins = true;
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status format_node(const Arguments& arguments, const server::NodeLayout& layout,
+Result<void> format_node(const Arguments& arguments, const server::NodeLayout& layout,
                          Streams streams) {
   controller::Bootstrap bootstrap{.cluster_id = arguments.value_or("cluster-id", "")};
-  RETURN_IF_ERROR(annotate(server::check_cluster_id(bootstrap.cluster_id), "Invalid --cluster-id"));
-  RETURN_IF_ERROR(choose_founders(arguments, layout, bootstrap));
+  TRY(as_result(annotate(server::check_cluster_id(bootstrap.cluster_id), "Invalid --cluster-id")));
+  TRY(choose_founders(arguments, layout, bootstrap));
   for (const std::string& credential : arguments.values("add-scram")) {
-    RETURN_IF_ERROR(add_scram_argument(credential, bootstrap.users));
+    TRY(add_scram_argument(credential, bootstrap.users));
   }
-  ASSIGN_OR_RETURN(auto directories, server::inspect_directories(layout));
+  TRY_ASSIGN(auto directories, as_result(server::inspect_directories(layout)));
   for (const server::NodeDirectory& directory : directories) {
     if (!directory.is_left_to_broker) continue;
     streams.err << "Skipping " << directory.path << ": the broker formats an added directory, "
@@ -94,30 +93,29 @@ absl::Status format_node(const Arguments& arguments, const server::NodeLayout& l
   std::erase_if(directories, [](const auto& directory) { return directory.is_left_to_broker; });
   const auto formatted = std::ranges::find_if(directories, &server::NodeDirectory::is_formatted);
   if (formatted != directories.end() && !arguments.has("ignore-formatted")) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("Log directory ", formatted->path,
-                     " is already formatted. Add --ignore-formatted to keep it."));
+    return tool_error(absl::StrCat("Log directory ", formatted->path,
+                                   " is already formatted. Add --ignore-formatted to keep it."));
   }
   const absl::Status same_cluster = server::check_same_cluster(directories, bootstrap.cluster_id);
   if (std::ranges::all_of(directories, &server::NodeDirectory::is_formatted)) {
     // A cluster that started without this tool chose its own id, and its start script must go on.
     if (!same_cluster.ok()) streams.err << "Warning: " << same_cluster.message() << '\n';
     streams.out << "All of the log directories are already formatted.\n";
-    return absl::OkStatus();
+    return {};
   }
-  RETURN_IF_ERROR(same_cluster);
+  TRY(as_result(same_cluster));
   for (const server::NodeDirectory& directory : directories) {
     if (directory.is_formatted()) continue;
-    RETURN_IF_ERROR(server::format_directory(directory, layout.id, bootstrap));
+    TRY(as_result(server::format_directory(directory, layout.id, bootstrap)));
     streams.out << "Formatting " << (directory.is_controllers ? "metadata" : "data")
                 << " directory " << directory.path << " with cluster id " << bootstrap.cluster_id
                 << ".\n";
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status print_storage_info(const server::NodeLayout& layout, Streams streams) {
-  ASSIGN_OR_RETURN(const auto directories, server::inspect_directories(layout));
+Result<void> print_storage_info(const server::NodeLayout& layout, Streams streams) {
+  TRY_ASSIGN(const auto directories, as_result(server::inspect_directories(layout)));
   std::vector<std::string> found;
   std::vector<std::string> problems;
   for (const server::NodeDirectory& directory : directories) {
@@ -142,27 +140,27 @@ absl::Status print_storage_info(const server::NodeLayout& layout, Streams stream
                 << absl::StrJoin(first->identity, ", ", absl::PairFormatter("=")) << "}\n\n";
   }
   print(problems, "problem", "problems");
-  return problems.empty() ? absl::OkStatus() : absl::FailedPreconditionError("");
+  return problems.empty() ? Result<void>() : tool_error("");
 }
 
-absl::Status run_storage(const std::string& command, const Arguments& arguments, Streams streams) {
+Result<void> run_storage(const std::string& command, const Arguments& arguments, Streams streams) {
   server::NodeSettings settings = server::read_node_settings(
       {.file = arguments.value_or("config", ""), .environment = environment()});
   const bool has_roles = settings.has("process.roles");
   const server::ServerPlan plan = server::plan_server(std::move(settings));
-  if (!plan.has_layout) return first_errors(plan.findings);
+  if (!plan.has_layout) return as_problem(first_errors(plan.findings));
   if (command == "info") return print_storage_info(plan.layout, streams);
   // The daemons' files need no process.roles, so this may be a broker's or a controller's.
   if (!has_roles) {
     streams.err << "process.roles is not set, so nothing was formatted. The node needs no format\n";
-    return absl::OkStatus();
+    return {};
   }
-  RETURN_IF_ERROR(format_node(arguments, plan.layout, streams));
+  TRY(format_node(arguments, plan.layout, streams));
   if (const absl::Status errors = first_errors(plan.findings); !errors.ok()) {
     streams.err << "Warning: the server will not start with these settings:\n"
                 << errors.message() << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
@@ -183,9 +181,9 @@ int storage_tool(const std::vector<std::string>& words, Streams streams) {
   if (command == "format" && !call.has("cluster-id")) {
     return call.misuse("argument --cluster-id/-t is required");
   }
-  const absl::Status status = run_storage(command, call, streams);
-  if (!status.message().empty()) streams.err << status.message() << '\n';
-  return status.ok() ? 0 : 1;
+  const Result<void> outcome = run_storage(command, call, streams);
+  if (outcome) return 0;
+  return error_text(outcome).empty() ? 1 : exit_code(outcome, streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

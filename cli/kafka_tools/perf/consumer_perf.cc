@@ -14,7 +14,6 @@
 #include "cli/kafka_tools/perf/perf_options.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "common/random.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -44,14 +43,12 @@ std::vector<Flag> consumer_perf_flags() {
   });
 }
 
-absl::StatusOr<ConsumerOptions> consumer_perf_source(const Arguments& arguments,
-                                                     std::ostream& err) {
-  ASSIGN_OR_RETURN(const std::string file,
-                   current_or_deprecated(arguments, "command-config", "consumer.config"));
-  ASSIGN_OR_RETURN(JavaProperties properties,
-                   client_properties(arguments, "command-property", file));
-  ASSIGN_OR_RETURN(const int64_t fetch_bytes,
-                   bounded_number(arguments, "fetch-size", kDefaultFetchBytes, 0, INT32_MAX));
+Result<ConsumerOptions> consumer_perf_source(const Arguments& arguments, std::ostream& err) {
+  TRY_ASSIGN(const std::string file,
+             current_or_deprecated(arguments, "command-config", "consumer.config"));
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments, "command-property", file));
+  TRY_ASSIGN(const int64_t fetch_bytes,
+             bounded_number(arguments, "fetch-size", kDefaultFetchBytes, 0, INT32_MAX));
   // As in Kafka, the flags and their defaults override the properties.
   properties["group.id"] =
       arguments.value_or("group", absl::StrCat("perf-consumer-", system_random()->below(100'000)));
@@ -60,13 +57,13 @@ absl::StatusOr<ConsumerOptions> consumer_perf_source(const Arguments& arguments,
   properties["check.crcs"] = "false";
   apply_flags(arguments, {{"socket-buffer-size", "receive.buffer.bytes"}}, properties);
   properties.emplace("client.id", "perf-consumer-client");
-  ASSIGN_OR_RETURN(ConsumerOptions options, consumer_options(arguments, properties, err));
-  if (options.group.empty()) return absl::InvalidArgumentError("--group should not be empty.");
+  TRY_ASSIGN(ConsumerOptions options, consumer_options(arguments, properties, err));
+  if (options.group.empty()) return input_error("--group should not be empty.");
   return options;
 }
 
 // Fills `outcome` also after a failure.
-absl::Status measure_consumer(ConsumerOptions options, int64_t count, Consumer::Time idle,
+Result<void> measure_consumer(ConsumerOptions options, int64_t count, Consumer::Time idle,
                               const bench::Reporting& reporting, bench::ConsumerOutcome& outcome) {
   const Clock& clock = system_clock();
   Instant last_record = clock.now();
@@ -82,20 +79,19 @@ absl::Status measure_consumer(ConsumerOptions options, int64_t count, Consumer::
     assigned += partitions.size();
   };
   Consumer consumer(std::move(options));
-  absl::Status status;
+  Result<void> ended;
   while (meter.records() < count && !interrupted()) {
     const auto records = consumer.poll(count - meter.records(), idle);
-    status = records.status();
-    if (!status.ok()) break;
+    ended = without_value(records);
+    if (!ended) break;
     for (const ConsumerRecord& one : *records)
       meter.add(one.key.value_or("").size() + one.value.value_or("").size());
     last_record = clock.now();
     meter.tick(last_record);
   }
   const Instant end = clock.now();
-  outcome = {
-      meter.totals(end).all, end - last_record, absl::IsCancelled(status) && !interrupted(), {}};
-  return absl::IsCancelled(status) ? absl::OkStatus() : status;
+  outcome = {meter.totals(end).all, end - last_record, has_wait_ended(ended) && !interrupted(), {}};
+  return has_wait_ended(ended) ? Result<void>() : ended;
 }
 
 int64_t whole_milliseconds(Duration time) {
@@ -125,21 +121,21 @@ void print_consumer_metrics(std::ostream& out, const ConsumerOptions& options,
                         {fetch + "records-consumed-total", static_cast<double>(all.records)}});
 }
 
-absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const bool json, wants_json(arguments));
+Result<void> run_consumer_perf(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const bool json, wants_json(arguments));
   std::ostream& out = json ? streams.err : streams.out;
-  ASSIGN_OR_RETURN(const std::string count,
-                   current_or_deprecated(arguments, "num-records", "messages"));
-  ASSIGN_OR_RETURN(const int64_t records, bounded_number(arguments, count, 0, 0, INT64_MAX));
-  ASSIGN_OR_RETURN(const int64_t idle_ms,
-                   bounded_number(arguments, "timeout", kDefaultIdleMs, 0, INT64_MAX));
-  ASSIGN_OR_RETURN(const int64_t interval_ms,
-                   bounded_number(arguments, "reporting-interval", kDefaultReportingIntervalMs, 1,
-                                  kMaxPerfTimeMs));
+  TRY_ASSIGN(const std::string count, current_or_deprecated(arguments, "num-records", "messages"));
+  TRY_ASSIGN(const int64_t records, bounded_number(arguments, count, 0, 0, INT64_MAX));
+  TRY_ASSIGN(const int64_t idle_ms,
+             bounded_number(arguments, "timeout", kDefaultIdleMs, 0, INT64_MAX));
+  TRY_ASSIGN(const int64_t interval_ms,
+             bounded_number(arguments, "reporting-interval", kDefaultReportingIntervalMs, 1,
+                            kMaxPerfTimeMs));
   const std::string pattern = arguments.value_or("date-format", kDefaultDateFormat);
-  RETURN_IF_ERROR(annotate(format_date(pattern, WallTime()).status(), "--date-format"));
+  if (const auto date = format_date(pattern, WallTime()); !date)
+    return with_context("--date-format", date.error());
   const auto date = [&] { return *format_date(pattern, system_clock().wall()); };
-  ASSIGN_OR_RETURN(const ConsumerOptions options, consumer_perf_source(arguments, streams.err));
+  TRY_ASSIGN(const ConsumerOptions options, consumer_perf_source(arguments, streams.err));
 
   for (const auto& [old_name, name] :
        {std::pair("messages", "num-records"), std::pair("consumer.config", "command-config")}) {
@@ -160,7 +156,7 @@ absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
   };
   const std::string start = date();
   bench::ConsumerOutcome outcome;
-  absl::Status status =
+  Result<void> ended =
       measure_consumer(options, records, Consumer::Time(idle_ms),
                        {std::chrono::milliseconds(interval_ms), false, report}, outcome);
 
@@ -176,7 +172,7 @@ absl::Status run_consumer_perf(const Arguments& arguments, Streams streams) {
     streams.out << result.add("consume", outcome.fetching()).json() << '\n';
   }
   streams.out.flush();
-  return status;
+  return ended;
 }
 
 }  // namespace

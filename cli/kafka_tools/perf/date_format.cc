@@ -60,7 +60,7 @@ std::optional<std::string> date_field(char letter, int width, const tm& parts, i
 
 }  // namespace
 
-absl::StatusOr<std::string> format_date(std::string_view pattern, WallTime time) {
+Result<std::string> format_date(std::string_view pattern, WallTime time) {
   const int64_t ms = time.time_since_epoch().count();
   const time_t seconds = ms / 1000;
   tm parts{};
@@ -82,14 +82,13 @@ absl::StatusOr<std::string> format_date(std::string_view pattern, WallTime time)
       const auto field =
           date_field(letter, static_cast<int>(end - at), parts, static_cast<int>(ms % 1000));
       if (!field.has_value()) {
-        return absl::InvalidArgumentError(
-            absl::StrFormat("Illegal pattern character '%c'", letter));
+        return input_error(absl::StrFormat("Illegal pattern character '%c'", letter));
       }
       out += *field;
       at = end;
     }
   }
-  if (quoted) return absl::InvalidArgumentError("Unterminated quote");
+  if (quoted) return input_error("Unterminated quote");
   return out;
 }
 

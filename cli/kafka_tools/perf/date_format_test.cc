@@ -14,7 +14,7 @@ std::string date_in(const char* zone, std::string_view pattern) {
   setenv("TZ", zone, 1);
   tzset();
   const auto text = format_date(pattern, kSunday);
-  return text.ok() ? *text : std::string(text.status().message());
+  return text ? *text : message_of(text.error());
 }
 
 TEST(DateFormat, FormatsAsSimpleDateFormatDoes) {

@@ -45,18 +45,18 @@ std::vector<std::string> name_positional_words(const std::vector<std::string>& w
   return out;
 }
 
-absl::StatusOr<ProducerRecord> probe_record(const Arguments& arguments) {
+Result<ProducerRecord> probe_record(const Arguments& arguments) {
   const auto size = [&](const char* flag, int64_t min) {
     return bounded_number(arguments, flag, 0, min, bench::kMaxPayloadBytes);
   };
-  ASSIGN_OR_RETURN(const int64_t value, size("record-size", 0));
-  ASSIGN_OR_RETURN(const int64_t key, size("record-key-size", 0));
-  ASSIGN_OR_RETURN(const int64_t header_key, size("record-header-key-size", 0));
-  ASSIGN_OR_RETURN(const int64_t header_value, size("record-header-size", -1));
-  ASSIGN_OR_RETURN(const int64_t headers,
-                   bounded_number(arguments, "num-headers", 0, 0, kMaxProbeHeaders));
+  TRY_ASSIGN(const int64_t value, size("record-size", 0));
+  TRY_ASSIGN(const int64_t key, size("record-key-size", 0));
+  TRY_ASSIGN(const int64_t header_key, size("record-header-key-size", 0));
+  TRY_ASSIGN(const int64_t header_value, size("record-header-size", -1));
+  TRY_ASSIGN(const int64_t headers,
+             bounded_number(arguments, "num-headers", 0, 0, kMaxProbeHeaders));
   if (value + key + headers * (header_key + header_value) > bench::kMaxPayloadBytes) {
-    return absl::InvalidArgumentError(
+    return input_error(
         absl::StrCat("A record should have at most ", bench::kMaxPayloadBytes, " bytes."));
   }
   const auto letters = [](int64_t count) {
@@ -67,12 +67,12 @@ absl::StatusOr<ProducerRecord> probe_record(const Arguments& arguments) {
   return out;
 }
 
-absl::Status create_if_missing(const ConsumerOptions& options, std::ostream& out) {
+Result<void> create_if_missing(const ConsumerOptions& options, std::ostream& out) {
   client::BrokerPool pool(options.connection, {.timeout = kRoundTripTimeout}, {});
-  ASSIGN_OR_RETURN(const auto metadata, pool.metadata(std::vector{options.topic}));
+  TRY_ASSIGN(const auto metadata, as_result(pool.metadata(std::vector{options.topic})));
   if (metadata.body.topics.empty() ||
       error_of(metadata.body.topics[0]) != ErrorCode::kUnknownTopicOrPartition) {
-    return absl::OkStatus();
+    return {};
   }
   out << "Topic \"" << options.topic
       << "\" does not exist. Will create topic with 1 partition(s) and replication factor = 1\n";
@@ -81,55 +81,52 @@ absl::Status create_if_missing(const ConsumerOptions& options, std::ostream& out
   topic.name = options.topic;
   topic.num_partitions = 1;
   topic.replication_factor = 1;
-  ASSIGN_OR_RETURN(const auto created, pool.ask<kafka::CreateTopicsResponse>(request));
-  for (const auto& one : created.body.topics)
-    RETURN_IF_ERROR(error_status(error_of(one), one.error_message));
-  return absl::OkStatus();
+  TRY_ASSIGN(const auto created, as_result(pool.ask<kafka::CreateTopicsResponse>(request)));
+  for (const auto& one : created.body.topics) TRY(check_code(error_of(one), one.error_message));
+  return {};
 }
 
-absl::Status round_trip(ToolProducer& producer, Consumer& consumer, const ProducerRecord& sent) {
+Result<void> round_trip(ToolProducer& producer, Consumer& consumer, const ProducerRecord& sent) {
   producer.send(sent);
-  RETURN_IF_ERROR(producer.flush());
-  ASSIGN_OR_RETURN(const auto read, consumer.poll(INT64_MAX, kRoundTripTimeout));
+  TRY(producer.flush());
+  TRY_ASSIGN(const auto read, consumer.poll(INT64_MAX, kRoundTripTimeout));
   const auto same = [](const auto& ours, const auto& theirs) {
     return ours.first == theirs.key && ours.second == theirs.value;
   };
   if (read.size() == 1 && read[0].key == sent.key && read[0].value == sent.value &&
       std::ranges::equal(sent.headers, read[0].headers(), same)) {
-    return absl::OkStatus();
+    return {};
   }
-  return absl::FailedPreconditionError(
+  return tool_error(
       "The consumer read a record that this tool did not send. Use a topic without other "
       "producers.");
 }
 
-absl::Status run_e2e_latency(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const int64_t count, bounded_number(arguments, "num-records", 0, 1, INT32_MAX));
-  ASSIGN_OR_RETURN(ProducerRecord record, probe_record(arguments));
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
+Result<void> run_e2e_latency(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const int64_t count, bounded_number(arguments, "num-records", 0, 1, INT32_MAX));
+  TRY_ASSIGN(ProducerRecord record, probe_record(arguments));
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments));
   const std::string acks = properties["acks"] = arguments.value_or("producer-acks", "");
-  if (acks != "1" && acks != "all")
-    return absl::InvalidArgumentError("--producer-acks should be 1 or all.");
+  if (acks != "1" && acks != "all") return input_error("--producer-acks should be 1 or all.");
   properties["linger.ms"] = "0";
   properties["fetch.min.bytes"] = "1";
   properties.erase("group.id");
   properties.emplace("client.id", "e2e-latency");
-  ASSIGN_OR_RETURN(const ConsumerOptions options,
-                   consumer_options(arguments, properties, streams.err));
-  RETURN_IF_ERROR(create_if_missing(options, streams.out));
+  TRY_ASSIGN(const ConsumerOptions options, consumer_options(arguments, properties, streams.err));
+  TRY(create_if_missing(options, streams.out));
   Consumer consumer(options);
-  RETURN_IF_ERROR(consumer.seek_all_to_end(kRoundTripTimeout));
+  TRY(consumer.seek_all_to_end(kRoundTripTimeout));
   ToolProducer producer([&](const SendResult& result) {
     if (result.error == RD_KAFKA_RESP_ERR_NO_ERROR) return;
     streams.err << result.exception() << ": " << rd_kafka_err2str(result.error) << '\n';
   });
-  RETURN_IF_ERROR(producer.open(properties, options.topic, streams.err));
+  TRY(producer.open(properties, options.topic, streams.err));
   bench::LatencyHistogram latency;
   for (int64_t i = 0; i < count; ++i) {
     for (std::string* text : {&*record.key, &*record.value})
       std::ranges::fill(*text, static_cast<char>('A' + i % 26));
     const Instant start = system_clock().now();
-    RETURN_IF_ERROR(round_trip(producer, consumer, record));
+    TRY(round_trip(producer, consumer, record));
     const Duration elapsed = system_clock().now() - start;
     latency.add(elapsed);
     if (i % kRecordsPerProgressLine != 0) continue;
@@ -141,7 +138,7 @@ absl::Status run_e2e_latency(const Arguments& arguments, Streams streams) {
   streams.out << absl::StrFormat(
       "Avg latency: %.4f ms\nPercentiles: 50th = %d, 99th = %d, 99.9th = %d\n", latency.mean_ms(),
       whole_ms(500), whole_ms(990), whole_ms(999));
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace

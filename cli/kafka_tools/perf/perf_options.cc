@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "cli/output/problem_text.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -20,18 +19,18 @@ std::vector<Flag> with_perf_flags(std::vector<Flag> flags) {
   return with_common(std::move(flags));
 }
 
-absl::StatusOr<std::string> current_or_deprecated(const Arguments& arguments, const char* flag,
-                                                  const char* deprecated) {
+Result<std::string> current_or_deprecated(const Arguments& arguments, const char* flag,
+                                          const char* deprecated) {
   if (!arguments.has(deprecated)) return flag;
   if (!arguments.has(flag)) return deprecated;
-  return absl::InvalidArgumentError(
+  return input_error(
       absl::StrCat("--", flag, " and --", deprecated, " cannot be specified together."));
 }
 
-absl::StatusOr<bool> wants_json(const Arguments& arguments) {
+Result<bool> wants_json(const Arguments& arguments) {
   const std::string format = arguments.value_or("format", "text");
   if (format == "text" || format == "json") return format == "json";
-  return absl::InvalidArgumentError("--format should be text or json.");
+  return input_error("--format should be text or json.");
 }
 
 void print_client_metrics(std::ostream& out, const std::string& client_id,
@@ -45,8 +44,6 @@ void print_client_metrics(std::ostream& out, const std::string& client_id,
   }
 }
 
-absl::Status perf_failure(const client::Problem& problem) {
-  return absl::UnavailableError(to_text(problem));
-}
+Problem perf_failure(const client::Problem& problem) { return tool_error(to_text(problem)); }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -16,7 +16,6 @@
 #include "cli/kafka_tools/perf/perf_options.h"
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "common/random.h"
-#include "common/status.h"
 #include "common/utf8.h"
 #include "common/uuid.h"
 
@@ -64,27 +63,26 @@ std::vector<std::string> repeat_property_flags(const std::vector<std::string>& w
   return out;
 }
 
-absl::StatusOr<JavaProperties> producer_perf_properties(const Arguments& arguments,
-                                                        std::ostream& out) {
-  ASSIGN_OR_RETURN(const std::string words,
-                   current_or_deprecated(arguments, "command-property", "producer-props"));
-  ASSIGN_OR_RETURN(const std::string file,
-                   current_or_deprecated(arguments, "command-config", "producer.config"));
+Result<JavaProperties> producer_perf_properties(const Arguments& arguments, std::ostream& out) {
+  TRY_ASSIGN(const std::string words,
+             current_or_deprecated(arguments, "command-property", "producer-props"));
+  TRY_ASSIGN(const std::string file,
+             current_or_deprecated(arguments, "command-config", "producer.config"));
   for (const auto& [old_name, name] : {std::pair("producer-props", "command-property"),
                                        std::pair("producer.config", "command-config")}) {
     if (!arguments.has(old_name)) continue;
     out << "Option --" << old_name << " has been deprecated and will be removed in a future "
         << "version. Use --" << name << " instead.\n";
   }
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments, words, file));
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments, words, file));
   properties.emplace("client.id", "perf-producer-client");
   return properties;
 }
 
-absl::Status read_transaction_flags(const Arguments& arguments, JavaProperties& properties,
+Result<void> read_transaction_flags(const Arguments& arguments, JavaProperties& properties,
                                     bench::ProducerLoad& load) {
-  ASSIGN_OR_RETURN(const int64_t ms, bounded_number(arguments, "transaction-duration-ms",
-                                                    kDefaultTransactionMs, 1, kMaxPerfTimeMs));
+  TRY_ASSIGN(const int64_t ms, bounded_number(arguments, "transaction-duration-ms",
+                                              kDefaultTransactionMs, 1, kMaxPerfTimeMs));
   load.transaction_duration = std::chrono::milliseconds(ms);
   if (const auto id = properties.extract("transactional.id")) load.transactional_id = id.mapped();
   if (arguments.has("transactional-id"))
@@ -92,48 +90,45 @@ absl::Status read_transaction_flags(const Arguments& arguments, JavaProperties& 
   if (!load.transactional_id.has_value() && arguments.has("transaction-duration-ms")) {
     load.transactional_id = "performance-producer-" + Uuid::make(*system_random()).text();
   }
-  return absl::OkStatus();
+  return {};
 }
 
-absl::StatusOr<bench::Payloads> producer_perf_keys(const Arguments& arguments) {
+Result<bench::Payloads> producer_perf_keys(const Arguments& arguments) {
   const std::string kind = arguments.value_or("key-distribution", "none");
   if (kind != "none" && kind != "range" && kind != "random") {
-    return absl::InvalidArgumentError("--key-distribution must be none, range or random.");
+    return input_error("--key-distribution must be none, range or random.");
   }
   if (arguments.has("record-key-range") == (kind == "none")) {
-    return absl::InvalidArgumentError(
-        "Give --record-key-range together with --key-distribution range or random.");
+    return input_error("Give --record-key-range together with --key-distribution range or random.");
   }
   if (kind == "none") return bench::Payloads();
-  ASSIGN_OR_RETURN(const int64_t range,
-                   bounded_number(arguments, "record-key-range", 0, 1, INT32_MAX));
-  ASSIGN_OR_RETURN(const int64_t seed, arguments.number_or("random-seed", 0));
+  TRY_ASSIGN(const int64_t range, bounded_number(arguments, "record-key-range", 0, 1, INT32_MAX));
+  TRY_ASSIGN(const int64_t seed, arguments.number_or("random-seed", 0));
   return bench::numbered_payloads(range,
                                   kind == "random" ? std::optional<uint64_t>(seed) : std::nullopt);
 }
 
-absl::StatusOr<bench::ProducerLoad> producer_perf_load(const Arguments& arguments,
-                                                       std::ostream& out, std::ostream& err) {
+Result<bench::ProducerLoad> producer_perf_load(const Arguments& arguments, std::ostream& out,
+                                               std::ostream& err) {
   bench::ProducerLoad load;
-  ASSIGN_OR_RETURN(load.records, bounded_number(arguments, "num-records", 0, 1, INT64_MAX));
-  ASSIGN_OR_RETURN(load.warmup_records, arguments.number_or("warmup-records", 0));
+  TRY_ASSIGN(load.records, bounded_number(arguments, "num-records", 0, 1, INT64_MAX));
+  TRY_ASSIGN(load.warmup_records, arguments.number_or("warmup-records", 0));
   if (load.warmup_records >= load.records) {
-    return absl::InvalidArgumentError(
+    return input_error(
         "The value for --warmup-records must be strictly fewer than the number of records in the "
         "test, --num-records.");
   }
-  ASSIGN_OR_RETURN(load.keys, producer_perf_keys(arguments));
+  TRY_ASSIGN(load.keys, producer_perf_keys(arguments));
   double rate = 0;
   if (!absl::SimpleAtod(arguments.value_or("throughput", ""), &rate) || std::isnan(rate) ||
       (rate >= 0 && rate < bench::kMinRate)) {
-    return absl::InvalidArgumentError(
+    return input_error(
         absl::StrCat("--throughput should be -1, or at least ", bench::kMinRate, "."));
   }
   if (rate > 0) load.rate = rate;
-  ASSIGN_OR_RETURN(JavaProperties properties, producer_perf_properties(arguments, out));
-  RETURN_IF_ERROR(read_transaction_flags(arguments, properties, load));
-  ASSIGN_OR_RETURN(const ClientConfig config,
-                   client_config(ClientRole::kProducer, properties, err));
+  TRY_ASSIGN(JavaProperties properties, producer_perf_properties(arguments, out));
+  TRY(read_transaction_flags(arguments, properties, load));
+  TRY_ASSIGN(const ClientConfig config, client_config(ClientRole::kProducer, properties, err));
   load.stream = producer_stream(config, arguments.value_or("topic", ""), err);
   if (load.transactional_id.has_value()) {
     load.timeout = std::chrono::milliseconds(
@@ -145,34 +140,34 @@ absl::StatusOr<bench::ProducerLoad> producer_perf_load(const Arguments& argument
   return load;
 }
 
-absl::StatusOr<std::vector<std::string>> read_payload_file(const std::string& path,
-                                                           const std::string& delimiter) {
-  ASSIGN_OR_RETURN(const std::string text, read_file_bytes(path));
+Result<std::vector<std::string>> read_payload_file(const std::string& path,
+                                                   const std::string& delimiter) {
+  TRY_ASSIGN(const std::string text, as_result(read_file_bytes(path)));
   const auto pattern = JavaPattern::compile(delimiter);
-  if (!is_utf8(text) || !pattern.ok() || pattern->matches("")) {
-    return bench::split_payloads(text, delimiter);  // takes binary files, and names the mistakes
+  if (!is_utf8(text) || !pattern || pattern->matches("")) {
+    return as_result(
+        bench::split_payloads(text, delimiter));  // takes binary files, and names the mistakes
   }
-  ASSIGN_OR_RETURN(std::vector<std::string> values, pattern->split(text));
+  TRY_ASSIGN(std::vector<std::string> values, pattern->split(text));
   if (values.back().empty()) values.pop_back();
   if (!values.empty() && values.front().empty()) values.erase(values.begin());
-  if (values.empty()) return absl::InvalidArgumentError("the payload file has no records");
+  if (values.empty()) return input_error("the payload file has no records");
   return values;
 }
 
-absl::StatusOr<bench::Payloads> producer_perf_payloads(const Arguments& arguments,
-                                                       std::ostream& out) {
+Result<bench::Payloads> producer_perf_payloads(const Arguments& arguments, std::ostream& out) {
   if (arguments.has("payload-monotonic")) return bench::counting_payloads();
-  ASSIGN_OR_RETURN(const int64_t seed, arguments.number_or("random-seed", 0));
+  TRY_ASSIGN(const int64_t seed, arguments.number_or("random-seed", 0));
   if (arguments.has("record-size")) {
-    ASSIGN_OR_RETURN(const int64_t size,
-                     bounded_number(arguments, "record-size", 0, 1, bench::kMaxPayloadBytes));
+    TRY_ASSIGN(const int64_t size,
+               bounded_number(arguments, "record-size", 0, 1, bench::kMaxPayloadBytes));
     return bench::random_payloads(static_cast<size_t>(size), static_cast<uint64_t>(seed));
   }
   const std::string path = arguments.value_or("payload-file", "");
   std::error_code ignored;
   out << "Reading payloads from: " << std::filesystem::absolute(path, ignored).string() << '\n';
-  ASSIGN_OR_RETURN(std::vector<std::string> values,
-                   read_payload_file(path, arguments.value_or("payload-delimiter", "\\n")));
+  TRY_ASSIGN(std::vector<std::string> values,
+             read_payload_file(path, arguments.value_or("payload-delimiter", "\\n")));
   out << "Number of records read: " << values.size() << '\n';
   return bench::chosen_payloads(std::move(values), static_cast<uint64_t>(seed));
 }
@@ -197,14 +192,14 @@ std::string producer_summary_line(const bench::Measurement& sent, const char* ph
       whole_ms(999));
 }
 
-absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const bool json, wants_json(arguments));
+Result<void> run_producer_perf(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const bool json, wants_json(arguments));
   std::ostream& out = json ? streams.err : streams.out;
-  ASSIGN_OR_RETURN(const int64_t interval_ms,
-                   bounded_number(arguments, "reporting-interval", kDefaultReportingIntervalMs, 1,
-                                  kMaxPerfTimeMs));
-  ASSIGN_OR_RETURN(const bench::Payloads payloads, producer_perf_payloads(arguments, out));
-  ASSIGN_OR_RETURN(const bench::ProducerLoad load, producer_perf_load(arguments, out, streams.err));
+  TRY_ASSIGN(const int64_t interval_ms,
+             bounded_number(arguments, "reporting-interval", kDefaultReportingIntervalMs, 1,
+                            kMaxPerfTimeMs));
+  TRY_ASSIGN(const bench::Payloads payloads, producer_perf_payloads(arguments, out));
+  TRY_ASSIGN(const bench::ProducerLoad load, producer_perf_load(arguments, out, streams.err));
   watch_interrupts();
   bench::LoadProducer producer(load);
   if (const auto opened = producer.open(); !opened) return perf_failure(opened.error());
@@ -238,7 +233,7 @@ absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
     streams.out << result.add("produce", outcome.totals).json() << '\n';
   }
   streams.out.flush();
-  return outcome.result.has_value() ? absl::OkStatus() : perf_failure(outcome.result.error());
+  return outcome.result.has_value() ? Result<void>() : perf_failure(outcome.result.error());
 }
 
 }  // namespace

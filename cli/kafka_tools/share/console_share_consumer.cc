@@ -8,7 +8,6 @@
 #include "cli/kafka_tools/share/share_tools.h"
 #include "cli/output/problem_text.h"
 #include "client/share/share_consumer.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -41,21 +40,21 @@ std::vector<Flag> share_consumer_flags() {
   });
 }
 
-absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const Formatter formatter, formatter_of(arguments));
-  ASSIGN_OR_RETURN(const int64_t max_records, arguments.number_or("max-messages", -1));
-  ASSIGN_OR_RETURN(const int64_t timeout_ms, arguments.number_or("timeout-ms", -1));
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
-  ASSIGN_OR_RETURN(const auto group, named_group(arguments, properties));
+Result<void> run_share_consumer(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const Formatter formatter, formatter_of(arguments));
+  TRY_ASSIGN(const int64_t max_records, arguments.number_or("max-messages", -1));
+  TRY_ASSIGN(const int64_t timeout_ms, arguments.number_or("timeout-ms", -1));
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments));
+  TRY_ASSIGN(const auto group, named_group(arguments, properties));
   properties.emplace("client.id", kConsoleShareGroup);
-  ASSIGN_OR_RETURN(const ClientConfig config,
-                   client_config(ClientRole::kConsumer, properties, streams.err));
+  TRY_ASSIGN(const ClientConfig config,
+             client_config(ClientRole::kConsumer, properties, streams.err));
   const std::string topic = arguments.value_or("topic", "");
   WireCluster cluster(config.connection, {.timeout = std::chrono::minutes(1), .per_request = true});
   if (config.text("allow.auto.create.topics") != "false") {
     kafka::MetadataRequest request;  // creates the topic, if the cluster does that on first use
     request.topics->emplace_back().name = topic;
-    RETURN_IF_ERROR(cluster.pool().ask<kafka::MetadataResponse>(request).status());
+    TRY(as_result(cluster.pool().ask<kafka::MetadataResponse>(request).status()));
   }
   const Acknowledgement outcome = arguments.has("reject")    ? Acknowledgement::kReject
                                   : arguments.has("release") ? Acknowledgement::kRelease
@@ -65,25 +64,25 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
   if (timeout_ms >= 0 && timeout_ms <= INT32_MAX)
     limits.max_idle = std::chrono::milliseconds(timeout_ms);
   int64_t count = 0;
-  absl::Status status;
+  Result<void> ended;
   watch_interrupts();
   const auto end =
       client::ShareConsumer(cluster.pool(), group.value_or(kConsoleShareGroup), {topic})
-          .run(limits, {.stopped = [&] { return interrupted() || !status.ok(); },
+          .run(limits, {.stopped = [&] { return interrupted() || !ended; },
                         .process =
                             [&](const client::ShareRecord& record) {
                               ++count;
                               const auto line = line_of(formatter, record_view(record));
-                              if (line.ok()) {
+                              if (line) {
                                 streams.out << *line;
                                 return outcome;
                               }
                               if (!arguments.has("reject-message-on-error")) {
-                                status = line.status();
+                                ended = line.error();
                                 return Acknowledgement::kRelease;
                               }
                               streams.err << "Error processing message, rejecting this message: "
-                                          << line.status().message() << '\n';
+                                          << message_of(line.error()) << '\n';
                               return Acknowledgement::kReject;
                             },
                         .flush = [&] { return streams.out.flush().good(); },
@@ -93,14 +92,14 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
                                           << '\n';
                             }});
   if (!end) {
-    status = absl::UnavailableError(to_text(end.error()));
+    ended = tool_error(to_text(end.error()));
   } else if (end.value() == client::ShareConsumer::End::kIdle) {
     streams.err << "Error processing message, terminating consumer process: "
                    "org.apache.kafka.common.errors.TimeoutException\n";
   }
   streams.err << "Processed a total of " << count << " messages\n";
   if (arguments.has("enable-systest-events")) streams.out << "shutdown_complete\n";
-  return status;
+  return ended;
 }
 
 }  // namespace

@@ -45,9 +45,9 @@ bool is_listed(const Arguments& arguments, const std::string& type, const std::s
          protocol == arguments.value_or("protocol", protocol);
 }
 
-absl::Status print_all_groups(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
-  ASSIGN_OR_RETURN(const auto groups, as_status(cluster->list_groups()));
+Result<void> print_all_groups(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const auto cluster, find_cluster(arguments));
+  TRY_ASSIGN(const auto groups, cluster->list_groups());
   std::vector<std::array<std::string, 3>> rows;
   size_t width = 20;
   for (const client::GroupListing& group : groups) {
@@ -64,7 +64,7 @@ absl::Status print_all_groups(const Arguments& arguments, Streams streams) {
     for (const std::string& cell : row) streams.out << pad(cell, width) << ' ';
     streams.out << '\n';
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace

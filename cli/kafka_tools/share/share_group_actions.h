@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include <string>
 #include <vector>
 
@@ -13,13 +11,13 @@
 namespace barnabas::cli::kafka_tools {
 
 // --group, or all share groups for --all-groups. Sorted.
-absl::StatusOr<std::vector<std::string>> meant_share_groups(client::ShareAdmin& admin,
-                                                            const Arguments& arguments);
+Result<std::vector<std::string>> meant_share_groups(client::ShareAdmin& admin,
+                                                    const Arguments& arguments);
 // One line, with a line break before it. All cells but the last are padded.
 void print_cells(std::ostream& out, const std::vector<size_t>& widths,
                  const std::vector<std::string>& cells);
 
-absl::Status describe_share_groups(WireCluster& cluster, const Arguments& arguments,
+Result<void> describe_share_groups(WireCluster& cluster, const Arguments& arguments,
                                    Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -9,7 +9,6 @@
 #include "cli/kafka_tools/share/share_group_actions.h"
 #include "client/operations/groups.h"
 #include "common/escape.h"
-#include "common/status.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -99,25 +98,25 @@ void print_cells(std::ostream& out, const std::vector<size_t>& widths,
   }
 }
 
-absl::Status describe_share_groups(WireCluster& cluster, const Arguments& arguments,
+Result<void> describe_share_groups(WireCluster& cluster, const Arguments& arguments,
                                    Streams streams) {
   client::ShareAdmin admin(cluster);
-  ASSIGN_OR_RETURN(const std::vector<std::string> names, meant_share_groups(admin, arguments));
-  ASSIGN_OR_RETURN(const auto groups, as_status(admin.describe(names)));
+  TRY_ASSIGN(const std::vector<std::string> names, meant_share_groups(admin, arguments));
+  TRY_ASSIGN(const auto groups, admin.describe(names));
   for (const ShareGroupView& group : groups) {
-    RETURN_IF_ERROR(error_status(group.code, group.message));
+    TRY(check_code(group.code, group.message));
   }
   const bool verbose = arguments.has("verbose");
   if (arguments.has("members") || arguments.has("state")) {
     const auto print = arguments.has("members") ? print_share_members : print_share_state;
     for (const ShareGroupView& group : groups) print(group, verbose, streams);
-    return absl::OkStatus();
+    return {};
   }
-  ASSIGN_OR_RETURN(const auto offsets, as_status(admin.offsets({names.begin(), names.end()})));
+  TRY_ASSIGN(const auto offsets, admin.offsets({names.begin(), names.end()}));
   for (const auto& [group, partitions] : offsets) {
     print_share_offsets(group, partitions, verbose, streams);
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -13,7 +13,6 @@
 #include "cli/kafka_tools/share/share_group_actions.h"
 #include "cli/kafka_tools/share/share_tools.h"
 #include "common/escape.h"
-#include "common/status.h"
 #include "kafka/errors.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -95,17 +94,17 @@ std::string share_groups_misuse(const Arguments& arguments) {
                "--to-datetime, --to-offset, --to-current, --from-file";
 }
 
-absl::Status list_share_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(auto groups, as_status(client::ShareAdmin(cluster).list()));
+Result<void> list_share_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(auto groups, client::ShareAdmin(cluster).list());
   print_group_list(streams.out, groups, arguments);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status delete_share_groups(WireCluster& cluster, const Arguments& arguments,
+Result<void> delete_share_groups(WireCluster& cluster, const Arguments& arguments,
                                  Streams streams) {
   client::ShareAdmin admin(cluster);
-  ASSIGN_OR_RETURN(std::vector<std::string> names, meant_share_groups(admin, arguments));
-  ASSIGN_OR_RETURN(const auto listed, as_status(admin.list()));
+  TRY_ASSIGN(std::vector<std::string> names, meant_share_groups(admin, arguments));
+  TRY_ASSIGN(const auto listed, admin.list());
   std::map<std::string, std::string> failed;
   std::erase_if(names, [&](const std::string& name) {
     const auto group = std::ranges::lower_bound(listed, name, {}, &client::GroupListing::id);
@@ -118,7 +117,7 @@ absl::Status delete_share_groups(WireCluster& cluster, const Arguments& argument
     }
     return failed.contains(name);
   });
-  ASSIGN_OR_RETURN(const auto codes, as_status(cluster.delete_groups(names)));
+  TRY_ASSIGN(const auto codes, cluster.delete_groups(names));
   std::vector<std::string> deleted;
   for (const auto& [name, code] : codes) {
     if (code == ErrorCode::kNone) {
@@ -128,15 +127,15 @@ absl::Status delete_share_groups(WireCluster& cluster, const Arguments& argument
     }
   }
   print_deletions("share", deleted, failed, streams.out);
-  return failed.empty() ? absl::OkStatus() : said_already();
+  return failed.empty() ? Result<void>() : said_already();
 }
 
-absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& arguments,
+Result<void> delete_share_offsets(WireCluster& cluster, const Arguments& arguments,
                                   Streams streams) {
   const std::vector<std::string> topics = arguments.values("topic");
-  ASSIGN_OR_RETURN(const auto errors,
-                   as_status(client::ShareAdmin(cluster).delete_offsets(
-                       arguments.value_or("group", ""), {topics.begin(), topics.end()})));
+  TRY_ASSIGN(const auto errors,
+             client::ShareAdmin(cluster).delete_offsets(arguments.value_or("group", ""),
+                                                        {topics.begin(), topics.end()}));
   size_t width = 15;
   for (const std::string& topic : topics) width = std::max(width, escape_text(topic).size());
   print_cells(streams.out, {width}, {"TOPIC", "STATUS"});
@@ -149,16 +148,16 @@ absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& argumen
                                                : "Error: " + sentence(error.code, error.message)});
   }
   streams.out << '\n';
-  return failed ? said_already() : absl::OkStatus();
+  return failed ? said_already() : Result<void>();
 }
 
-absl::StatusOr<Offsets> plan_share_reset(WireCluster& cluster, const Arguments& arguments,
-                                         Streams streams) {
+Result<Offsets> plan_share_reset(WireCluster& cluster, const Arguments& arguments,
+                                 Streams streams) {
   Group group;
   group.name = arguments.value_or("group", "");
-  ASSIGN_OR_RETURN(std::vector<TopicPartition> ids, meant_partitions(cluster, arguments));
+  TRY_ASSIGN(std::vector<TopicPartition> ids, meant_partitions(cluster, arguments));
   if (arguments.count({"all-topics", "to-current"}) > 0) {
-    ASSIGN_OR_RETURN(auto offsets, as_status(client::ShareAdmin(cluster).offsets({group.name})));
+    TRY_ASSIGN(auto offsets, client::ShareAdmin(cluster).offsets({group.name}));
     for (const auto& [id, partition] : offsets[group.name]) {
       if (arguments.has("all-topics")) ids.push_back(id);
       if (partition.start_offset >= 0) group.committed[id].offset = partition.start_offset;
@@ -167,26 +166,26 @@ absl::StatusOr<Offsets> plan_share_reset(WireCluster& cluster, const Arguments& 
   // With --export, stdout holds the CSV and nothing else.
   const Streams remarks{streams.in, arguments.has("export") ? streams.err : streams.out,
                         streams.err};
-  ASSIGN_OR_RETURN(Offsets plan, plan_offsets(cluster, arguments, group, std::move(ids), remarks));
+  TRY_ASSIGN(Offsets plan, plan_offsets(cluster, arguments, group, std::move(ids), remarks));
   if (!plan.empty() || !arguments.has("from-file")) return plan;
   remarks.out << "\nError: No reset plan for group " << escape_text(group.name) << " found\n";
   return said_already();
 }
 
-absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& arguments,
+Result<void> reset_share_offsets(WireCluster& cluster, const Arguments& arguments,
                                  Streams streams) {
   client::ShareAdmin admin(cluster);
   const std::string group = arguments.value_or("group", "");
-  ASSIGN_OR_RETURN(const auto described, as_status(admin.describe({group})));
+  TRY_ASSIGN(const auto described, admin.describe({group}));
   if (!described.front().members.empty()) {
     streams.err << "Share group '" << escape_text(group) << "' is not empty.\n";
     return said_already();
   }
-  ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments, streams));
+  TRY_ASSIGN(const auto plan, plan_share_reset(cluster, arguments, streams));
   if (arguments.has("execute") && !plan.empty()) {
-    ASSIGN_OR_RETURN(const auto errors, as_status(admin.reset(group, plan)));
+    TRY_ASSIGN(const auto errors, admin.reset(group, plan));
     for (const auto& [id, error] : errors) {
-      RETURN_IF_ERROR(error_status(error.code, error.message));
+      TRY(check_code(error.code, error.message));
     }
   }
   if (arguments.has("export")) {
@@ -194,7 +193,7 @@ absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& argument
       streams.out << csv_name(id.topic) << ',' << id.partition << ',' << offset << '\n';
     }
     streams.out << '\n';
-    return absl::OkStatus();
+    return {};
   }
   std::vector<size_t> widths = {std::max<size_t>(15, escape_text(group).size()), 15, 10};
   for (const auto& [id, offset] : plan) widths[1] = std::max(widths[1], id.topic.size());
@@ -204,17 +203,17 @@ absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& argument
                 {group, id.topic, absl::StrCat(id.partition), absl::StrCat(offset)});
   }
   streams.out << '\n';
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> meant_share_groups(client::ShareAdmin& admin,
-                                                            const Arguments& arguments) {
+Result<std::vector<std::string>> meant_share_groups(client::ShareAdmin& admin,
+                                                    const Arguments& arguments) {
   const std::vector<std::string> named = arguments.values("group");
   std::set<std::string> names(named.begin(), named.end());
   if (arguments.has("all-groups")) {
-    ASSIGN_OR_RETURN(const auto groups, as_status(admin.list()));
+    TRY_ASSIGN(const auto groups, admin.list());
     for (const client::GroupListing& group : groups) names.insert(group.id);
   }
   return std::vector<std::string>(names.begin(), names.end());
@@ -224,8 +223,7 @@ int share_groups(const std::vector<std::string>& words, Streams streams) {
   Invocation call(kShareGroupsPurpose, share_group_flags(), streams);
   if (const auto code = call.read(words)) return *code;
   const auto timeout = call.number_or("timeout", 30'000);
-  const std::string wrong =
-      timeout.ok() ? share_groups_misuse(call) : std::string(timeout.status().message());
+  const std::string wrong = timeout ? share_groups_misuse(call) : message_of(timeout.error());
   if (!wrong.empty()) return call.misuse(wrong);
   const auto action = call.has("list")            ? list_share_groups
                       : call.has("describe")      ? describe_share_groups
@@ -233,11 +231,12 @@ int share_groups(const std::vector<std::string>& words, Streams streams) {
                       : call.has("reset-offsets") ? reset_share_offsets
                                                   : delete_share_offsets;
   const auto cluster = find_cluster(call, std::chrono::milliseconds(*timeout));
-  const absl::Status status = cluster.ok() ? action(**cluster, call, streams) : cluster.status();
-  if (status.ok()) return 0;
-  if (!status.message().empty()) {
+  const Result<void> outcome = cluster ? action(**cluster, call, streams) : cluster.error();
+  if (outcome) return 0;
+  if (!error_text(outcome).empty()) {
     (call.has("export") ? streams.err : streams.out)
-        << "\nError: Executing share group command failed due to " << status.message() << '\n';
+        << "\nError: Executing share group command failed due to " << message_of(outcome.error())
+        << '\n';
   }
   return 1;
 }

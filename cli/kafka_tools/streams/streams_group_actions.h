@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include <string>
 #include <vector>
 
@@ -11,7 +9,7 @@
 
 namespace barnabas::cli::kafka_tools {
 
-using StreamsGroupAction = absl::Status(WireCluster& cluster, const Arguments& arguments,
+using StreamsGroupAction = Result<void>(WireCluster& cluster, const Arguments& arguments,
                                         const std::vector<std::string>& names, Streams streams);
 
 StreamsGroupAction describe_streams_groups;

@@ -40,8 +40,8 @@ TopicSet deletable_topics(const std::string& group, const client::StreamsGroupDe
 }
 
 // For --reset-offsets. A named topic may be a leftover of an earlier topology.
-absl::StatusOr<TopicSet> topics_to_delete(const Arguments& arguments, const Group& group,
-                                          std::ostream& out) {
+Result<TopicSet> topics_to_delete(const Arguments& arguments, const Group& group,
+                                  std::ostream& out) {
   if (arguments.has("delete-all-internal-topics")) {
     if (!group.streams.has_value()) return not_of_type(group, "streams");
     return deletable_topics(group.name, *group.streams, out);
@@ -50,15 +50,15 @@ absl::StatusOr<TopicSet> topics_to_delete(const Arguments& arguments, const Grou
   for (const std::string& name : named) {
     const bool is_source = group.streams.has_value() && group.streams->source_topics.contains(name);
     if (!is_source && has_internal_topic_name(group.name, name)) continue;
-    return absl::InvalidArgumentError(absl::StrCat("Topic '", escape_text(name),
-                                                   "' is not an internal topic of the group '",
-                                                   escape_text(group.name), "'."));
+    return input_error(absl::StrCat("Topic '", escape_text(name),
+                                    "' is not an internal topic of the group '",
+                                    escape_text(group.name), "'."));
   }
   return TopicSet(named.begin(), named.end());
 }
 
 // For --all-input-topics.
-absl::StatusOr<std::vector<TopicPartition>> committed_sources(const Group& group) {
+Result<std::vector<TopicPartition>> committed_sources(const Group& group) {
   if (!group.streams.has_value()) return not_of_type(group, "streams");
   std::vector<TopicPartition> ids;
   for (const auto& [id, offset] : group.committed) {
@@ -67,14 +67,14 @@ absl::StatusOr<std::vector<TopicPartition>> committed_sources(const Group& group
   return ids;
 }
 
-absl::Status check_committed_topics(const Group& group, const std::vector<TopicPartition>& ids) {
+Result<void> check_committed_topics(const Group& group, const std::vector<TopicPartition>& ids) {
   for (const TopicPartition& id : ids) {
     const auto first = group.committed.lower_bound({id.topic, 0});
     if (first != group.committed.end() && first->first.topic == id.topic) continue;
-    return absl::NotFoundError(absl::StrCat("One or more topics are not part of the group '",
-                                            escape_text(group.name), "'."));
+    return tool_error(absl::StrCat("One or more topics are not part of the group '",
+                                   escape_text(group.name), "'."));
   }
-  return absl::OkStatus();
+  return {};
 }
 
 void print_streams_plan(const std::map<std::string, Offsets>& plan, Streams streams) {
@@ -112,10 +112,10 @@ void delete_topics_of_groups(WireCluster& cluster, const std::map<std::string, T
   for (const auto& [group, topics] : groups) {
     if (topics.empty()) continue;
     names.push_back(escape_text(group));
-    const absl::Status status = delete_internal_topics(cluster, topics);
-    if (status.ok()) continue;
+    const Result<void> outcome = delete_internal_topics(cluster, topics);
+    if (outcome) continue;
     absl::StrAppend(&failures, "* Internal topics of the streams group '", names.back(),
-                    "' could not be deleted due to: ", status.message(), "\n");
+                    "' could not be deleted due to: ", message_of(outcome.error()), "\n");
   }
   if (!failures.empty()) {
     out << "Deletion of some associated internal topics failed:\n" << failures;
@@ -127,9 +127,9 @@ void delete_topics_of_groups(WireCluster& cluster, const std::map<std::string, T
 
 }  // namespace
 
-absl::Status delete_streams_groups(WireCluster& cluster, const Arguments& arguments,
+Result<void> delete_streams_groups(WireCluster& cluster, const Arguments& arguments,
                                    const std::vector<std::string>& names, Streams streams) {
-  ASSIGN_OR_RETURN(const auto views, as_status(cluster.describe_groups(names)));
+  TRY_ASSIGN(const auto views, cluster.describe_groups(names));
   std::vector<std::string> empty;
   std::map<std::string, std::string> failed;
   std::map<std::string, TopicSet> internal;
@@ -143,7 +143,7 @@ absl::Status delete_streams_groups(WireCluster& cluster, const Arguments& argume
       internal[group.id] = deletable_topics(group.id, *group.streams, streams.out);
     }
   }
-  ASSIGN_OR_RETURN(const auto codes, as_status(cluster.delete_groups(empty)));
+  TRY_ASSIGN(const auto codes, cluster.delete_groups(empty));
   std::vector<std::string> deleted;
   for (const auto& [name, code] : codes) {
     if (code == ErrorCode::kNone) {
@@ -155,19 +155,18 @@ absl::Status delete_streams_groups(WireCluster& cluster, const Arguments& argume
   }
   print_deletions("streams", deleted, failed, streams.out);
   delete_topics_of_groups(cluster, internal, streams.out);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status reset_streams_offsets(WireCluster& cluster, const Arguments& arguments,
+Result<void> reset_streams_offsets(WireCluster& cluster, const Arguments& arguments,
                                    const std::vector<std::string>& names, Streams streams) {
-  ASSIGN_OR_RETURN(const auto named, meant_partitions(cluster, arguments, "input-topic"));
+  TRY_ASSIGN(const auto named, meant_partitions(cluster, arguments, "input-topic"));
   TopicSet internal;  // of the current group
-  const auto partitions = [&](const Group& group) -> absl::StatusOr<std::vector<TopicPartition>> {
-    ASSIGN_OR_RETURN(
-        internal,
-        topics_to_delete(arguments, group, arguments.has("export") ? streams.err : streams.out));
+  const auto partitions = [&](const Group& group) -> Result<std::vector<TopicPartition>> {
+    TRY_ASSIGN(internal, topics_to_delete(arguments, group,
+                                          arguments.has("export") ? streams.err : streams.out));
     if (arguments.has("all-input-topics")) return committed_sources(group);
-    RETURN_IF_ERROR(check_committed_topics(group, named));
+    TRY(check_committed_topics(group, named));
     return named;
   };
   const auto committed = [&](const Group&) { return delete_internal_topics(cluster, internal); };
@@ -175,22 +174,23 @@ absl::Status reset_streams_offsets(WireCluster& cluster, const Arguments& argume
                       streams);
 }
 
-absl::Status delete_streams_offsets(WireCluster& cluster, const Arguments& arguments,
+Result<void> delete_streams_offsets(WireCluster& cluster, const Arguments& arguments,
                                     const std::vector<std::string>& names, Streams streams) {
   if (!arguments.has("all-input-topics")) {
     return delete_group_offsets(cluster, names.front(), arguments.values("input-topic"), streams);
   }
-  return visit_groups(cluster, names, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
-    for (const Group& group : groups) {
-      ASSIGN_OR_RETURN(const auto ids, committed_sources(group));
-      std::vector<std::string> words;
-      words.reserve(ids.size());
-      for (const TopicPartition& id : ids)
-        words.push_back(absl::StrCat(id.topic, ":", id.partition));
-      RETURN_IF_ERROR(delete_group_offsets(cluster, group.name, words, streams));
-    }
-    return absl::OkStatus();
-  });
+  return visit_groups(cluster, names, /*with_offsets=*/true,
+                      [&](const std::vector<Group>& groups) -> Result<void> {
+                        for (const Group& group : groups) {
+                          TRY_ASSIGN(const auto ids, committed_sources(group));
+                          std::vector<std::string> words;
+                          words.reserve(ids.size());
+                          for (const TopicPartition& id : ids)
+                            words.push_back(absl::StrCat(id.topic, ":", id.partition));
+                          TRY(delete_group_offsets(cluster, group.name, words, streams));
+                        }
+                        return {};
+                      });
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -75,14 +75,14 @@ void print_streams_state(const Group& group, bool verbose, std::ostream& out) {
 }
 
 // Of the input partitions of the active tasks. Without a commit, the lag counts from the log start.
-absl::Status print_streams_lag(WireCluster& cluster, const Group& group, bool verbose,
+Result<void> print_streams_lag(WireCluster& cluster, const Group& group, bool verbose,
                                std::ostream& out) {
   std::vector<TopicPartition> ids;
   for (const GroupMember& member : group.members) {
     ids.insert(ids.end(), member.assigned.begin(), member.assigned.end());
   }
-  ASSIGN_OR_RETURN(const auto starts, list_offsets(cluster, ids, kEarliest));
-  ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster, ids, kLatest));
+  TRY_ASSIGN(const auto starts, list_offsets(cluster, ids, kEarliest));
+  TRY_ASSIGN(const auto ends, list_offsets(cluster, ids, kLatest));
   const auto number = [](int64_t value) { return value < 0 ? "-" : absl::StrCat(value); };
   GroupRows rows;
   for (const auto& [id, end] : ends) {
@@ -101,10 +101,10 @@ absl::Status print_streams_lag(WireCluster& cluster, const Group& group, bool ve
                      {"LOG-END-OFFSET", 15, true},
                      {"OFFSET-LAG", verbose ? 15U : 0U}},
                     std::move(rows), verbose);
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status describe_streams_group(WireCluster& cluster, const Arguments& arguments,
+Result<void> describe_streams_group(WireCluster& cluster, const Arguments& arguments,
                                     const Group& group, Streams streams) {
   if (!group.streams.has_value()) return not_of_type(group, "streams");
   const bool verbose = arguments.has("verbose");
@@ -122,20 +122,21 @@ absl::Status describe_streams_group(WireCluster& cluster, const Arguments& argum
   } else {
     return print_streams_lag(cluster, group, verbose, streams.out);
   }
-  return absl::OkStatus();
+  return {};
 }
 
 }  // namespace
 
-absl::Status describe_streams_groups(WireCluster& cluster, const Arguments& arguments,
+Result<void> describe_streams_groups(WireCluster& cluster, const Arguments& arguments,
                                      const std::vector<std::string>& names, Streams streams) {
   const bool with_offsets = arguments.count({"members", "state"}) == 0;
-  return visit_groups(cluster, names, with_offsets, [&](const std::vector<Group>& groups) {
-    for (const Group& group : groups) {
-      RETURN_IF_ERROR(describe_streams_group(cluster, arguments, group, streams));
-    }
-    return absl::OkStatus();
-  });
+  return visit_groups(cluster, names, with_offsets,
+                      [&](const std::vector<Group>& groups) -> Result<void> {
+                        for (const Group& group : groups) {
+                          TRY(describe_streams_group(cluster, arguments, group, streams));
+                        }
+                        return {};
+                      });
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -111,23 +111,23 @@ std::string streams_groups_misuse(const Arguments& arguments) {
   return "Option [describe] takes at most one of these options: [members], [offsets], [state]";
 }
 
-absl::Status run_streams_action(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+Result<void> run_streams_action(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   if (arguments.has("topology")) {
-    return absl::UnimplementedError(
+    return tool_error(
         "brokers store no topology descriptions. `barnabas group describe GROUP` shows the "
         "subtopologies and their topics");
   }
   const std::vector<std::string> named = arguments.values("group");
   std::set<std::string> names(named.begin(), named.end());
   if (names.empty()) {
-    ASSIGN_OR_RETURN(std::vector<client::GroupListing> groups, as_status(cluster.list_groups()));
+    TRY_ASSIGN(std::vector<client::GroupListing> groups, cluster.list_groups());
     std::erase_if(groups, [](const client::GroupListing& group) {
       return !absl::EqualsIgnoreCase(group.type, "streams");
     });
     if (arguments.has("list")) {
       std::ranges::sort(groups, {}, &client::GroupListing::id);
       print_group_list(streams.out, groups, arguments);
-      return absl::OkStatus();
+      return {};
     }
     for (const client::GroupListing& group : groups) names.insert(group.id);
   }
@@ -145,16 +145,16 @@ int run_streams_groups(const std::vector<std::string>& words, Streams streams) {
                   streams_group_flags(), streams);
   if (const auto code = call.read(words)) return *code;
   const auto timeout = call.number_or("timeout", 30'000);
-  const std::string wrong =
-      timeout.ok() ? streams_groups_misuse(call) : std::string(timeout.status().message());
+  const std::string wrong = timeout ? streams_groups_misuse(call) : message_of(timeout.error());
   if (!wrong.empty()) return call.misuse(wrong);
   const auto cluster = find_cluster(call, std::chrono::milliseconds(*timeout));
-  const absl::Status status =
-      cluster.ok() ? run_streams_action(**cluster, call, streams) : cluster.status();
-  if (status.ok()) return 0;
-  if (!status.message().empty()) {
+  const Result<void> outcome =
+      cluster ? run_streams_action(**cluster, call, streams) : cluster.error();
+  if (outcome) return 0;
+  if (!error_text(outcome).empty()) {
     (call.has("export") ? streams.err : streams.out)
-        << "\nError: Executing streams group command failed due to " << status.message() << '\n';
+        << "\nError: Executing streams group command failed due to " << message_of(outcome.error())
+        << '\n';
   }
   return 1;
 }

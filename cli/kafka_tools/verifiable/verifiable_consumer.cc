@@ -32,8 +32,8 @@ std::vector<Flag> verifiable_consumer_flags() {
   });
 }
 
-absl::StatusOr<ConsumerOptions> verifiable_options(const Arguments& arguments, std::ostream& err) {
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
+Result<ConsumerOptions> verifiable_options(const Arguments& arguments, std::ostream& err) {
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments));
   apply_flags(arguments,
               {{"group-id", "group.id"},
                {"group-instance-id", "group.instance.id"},
@@ -50,9 +50,9 @@ absl::StatusOr<ConsumerOptions> verifiable_options(const Arguments& arguments, s
   properties["auto.offset.reset"] = arguments.value_or("reset-policy", "earliest");
   properties.emplace("client.id", "consumer-" + properties["group.id"] + "-" +
                                       arguments.value_or("group-instance-id", "1"));
-  ASSIGN_OR_RETURN(ConsumerOptions options, consumer_options(arguments, properties, err));
-  ASSIGN_OR_RETURN(const auto close_ms, arguments.narrow_or<int32_t>("close-timeout", 30'000));
-  if (close_ms < 0) return absl::InvalidArgumentError("--close-timeout cannot be negative");
+  TRY_ASSIGN(ConsumerOptions options, consumer_options(arguments, properties, err));
+  TRY_ASSIGN(const auto close_ms, arguments.narrow_or<int32_t>("close-timeout", 30'000));
+  if (close_ms < 0) return input_error("--close-timeout cannot be negative");
   options.close_timeout = std::chrono::milliseconds(close_ms);
   return options;
 }
@@ -95,44 +95,44 @@ std::map<TopicPartition, int64_t> print_poll(std::ostream& out,
   return ends;
 }
 
-absl::Status consume_and_report(const ConsumerOptions& options, int64_t left, bool verbose,
+Result<void> consume_and_report(const ConsumerOptions& options, int64_t left, bool verbose,
                                 std::ostream& out) {
   Consumer consumer(options);
   while (left > 0 && !interrupted() && out.good()) {
     const auto records = consumer.poll(left, Consumer::kForever);
-    if (absl::IsCancelled(records.status())) break;
-    RETURN_IF_ERROR(records.status());
+    if (has_wait_ended(records)) break;
+    if (!records) return records.error();
     left -= std::ssize(*records);
     const auto offsets = print_poll(out, *records, verbose);
     if (!out.good()) consumer.unread(*records);
     if (options.auto_commit || !out.good()) continue;
-    const absl::Status status = consumer.commit(offsets);
+    const Result<void> outcome = consumer.commit(offsets);
     Json fields;
     for (const auto& [partition, offset] : offsets) {
       fields["offsets"].emplace_back(partition_fields(partition))["offset"] = offset;
     }
-    if (!status.ok()) fields["error"] = std::string(status.message());
-    fields["success"] = status.ok();
+    if (!outcome) fields["error"] = message_of(outcome.error());
+    fields["success"] = outcome.has_value();
     print_event(out, "offsets_committed", fields);
   }
   if (interrupted()) print_event(out, "shutdown_requested");
-  return absl::OkStatus();
+  return {};
 }
 
-absl::Status run_verifiable_consumer(const Arguments& arguments, Streams streams) {
-  ASSIGN_OR_RETURN(const int64_t count,
-                   bounded_number(arguments, "max-messages", -1, INT32_MIN, INT32_MAX));
-  ASSIGN_OR_RETURN(ConsumerOptions options, verifiable_options(arguments, streams.err));
-  if (options.group.empty()) return absl::InvalidArgumentError("--group-id should not be empty.");
+Result<void> run_verifiable_consumer(const Arguments& arguments, Streams streams) {
+  TRY_ASSIGN(const int64_t count,
+             bounded_number(arguments, "max-messages", -1, INT32_MIN, INT32_MAX));
+  TRY_ASSIGN(ConsumerOptions options, verifiable_options(arguments, streams.err));
+  if (options.group.empty()) return input_error("--group-id should not be empty.");
   options.on_assigned = rebalance_printer(streams.out, "partitions_assigned");
   options.on_revoked = rebalance_printer(streams.out, "partitions_revoked");
   watch_interrupts();
   print_event(streams.out, "startup_complete");
-  absl::Status status = consume_and_report(options, count < 0 ? INT64_MAX : count,
-                                           arguments.has("verbose"), streams.out);
+  Result<void> outcome = consume_and_report(options, count < 0 ? INT64_MAX : count,
+                                            arguments.has("verbose"), streams.out);
   print_event(streams.out, "shutdown_complete");
   if (!interrupted()) print_event(streams.out, "shutdown_requested");  // as Java's exit hook does
-  return status;
+  return outcome;
 }
 
 }  // namespace

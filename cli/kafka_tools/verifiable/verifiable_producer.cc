@@ -39,18 +39,18 @@ void print_send_result(std::ostream& out, const std::string& topic, const SendRe
   print_event(out, "producer_send_error", fields);
 }
 
-absl::Status run_verifiable_producer(const Arguments& arguments, Streams streams) {
+Result<void> run_verifiable_producer(const Arguments& arguments, Streams streams) {
   const auto integer = [&](const char* flag) {
     return bounded_number(arguments, flag, -1, INT32_MIN, INT32_MAX);
   };
-  ASSIGN_OR_RETURN(const int64_t count, integer("max-messages"));
-  ASSIGN_OR_RETURN(const int64_t rate, integer("throughput"));
-  ASSIGN_OR_RETURN(const int64_t prefix, integer("value-prefix"));
-  ASSIGN_OR_RETURN(const int64_t keys, integer("repeating-keys"));
-  ASSIGN_OR_RETURN(const int64_t acks, bounded_number(arguments, "acks", -1, -1, 1));
-  ASSIGN_OR_RETURN(const int64_t first_time,
-                   bounded_number(arguments, "message-create-time", -1, -1, INT64_MAX / 2));
-  ASSIGN_OR_RETURN(JavaProperties properties, client_properties(arguments));
+  TRY_ASSIGN(const int64_t count, integer("max-messages"));
+  TRY_ASSIGN(const int64_t rate, integer("throughput"));
+  TRY_ASSIGN(const int64_t prefix, integer("value-prefix"));
+  TRY_ASSIGN(const int64_t keys, integer("repeating-keys"));
+  TRY_ASSIGN(const int64_t acks, bounded_number(arguments, "acks", -1, -1, 1));
+  TRY_ASSIGN(const int64_t first_time,
+             bounded_number(arguments, "message-create-time", -1, -1, INT64_MAX / 2));
+  TRY_ASSIGN(JavaProperties properties, client_properties(arguments));
   properties.insert({{"acks", absl::StrCat(acks)}, {"retries", "0"}, {"client.id", "producer-1"}});
   const std::string topic = arguments.value_or("topic", "");
   int64_t sent = 0, acked = 0;
@@ -59,7 +59,7 @@ absl::Status run_verifiable_producer(const Arguments& arguments, Streams streams
     print_send_result(streams.out, topic, result);
   });
   watch_interrupts();
-  RETURN_IF_ERROR(producer.open(properties, topic, streams.err));
+  TRY(producer.open(properties, topic, streams.err));
   print_event(streams.out, "startup_complete");
   const auto seconds = [start = std::chrono::steady_clock::now()] {
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
@@ -80,14 +80,14 @@ absl::Status run_verifiable_producer(const Arguments& arguments, Streams streams
     producer.send(record);
     ++sent;
   }
-  absl::Status status = producer.flush();
+  Result<void> outcome = producer.flush();
   print_event(streams.out, "shutdown_complete");
   print_event(streams.out, "tool_data",
               {{"sent", sent},
                {"acked", acked},
                {"target_throughput", rate},
                {"avg_throughput", static_cast<double>(acked) / seconds()}});
-  return status;
+  return outcome;
 }
 
 }  // namespace
