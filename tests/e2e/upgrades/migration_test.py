@@ -153,6 +153,31 @@ class BesideAnUnfinalizedRelease(MigrationCase):
         self.assertTrue(all(node.alive() for node in cluster.nodes))
         self.assert_migrated(cluster)
 
+    def test_an_older_voter_leads_until_the_last_one_is_upgraded_and_the_release_can_return_until_then(self):
+        cluster = self.cluster
+        for _ in range(2):
+            added = cluster.add("controller")
+            cluster.start_with(RELEASE, [added])
+            wait_until("it votes", lambda added=added: cluster.barnabas("quorum", "add", added.number), every=0.2)
+        *first, last = cluster.of("controller")
+
+        def restart(binaries, node):
+            cluster.stop([node])
+            cluster.start_with(binaries, [node])
+            wait_until("it follows the log", lambda: all(
+                int(voter["lag"]) == 0 for voter in cluster.asked("quorum", "status")["voters"]), every=0.2)
+
+        for step, binaries in enumerate((cluster.bin, RELEASE, cluster.bin)):
+            for node in first:
+                restart(binaries, node)
+            wait_until("the cluster takes changes", lambda step=step: cluster.barnabas(
+                "topic", "create", f"step-{step}", "-r", 1, "--if-not-exists"), every=0.2)
+            self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 7)
+        self.assertIs(cluster.active_controller(), last)
+        restart(cluster.bin, last)
+        wait_until("it has migrated", lambda: cluster.asked("upgrade", "status")["finalized"] == 10, every=0.2)
+        self.assert_migrated(cluster)
+
 
 if __name__ == "__main__":
     harness.main()
