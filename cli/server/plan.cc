@@ -127,6 +127,18 @@ class ControllerKeys {
   bool uses_tls_ = false;
 };
 
+// A controller takes an entry for a listener that it does not know for a mistyped one of its own.
+std::string without_broker_listeners(const std::string& map, const NodeLayout& layout) {
+  std::vector<std::string> kept;
+  for (const ProtocolMapping& mapping : parse_protocol_map(map)) {
+    const std::string name = absl::AsciiStrToUpper(mapping.listener);
+    if (!std::ranges::contains(layout.broker_listeners, name, &Listener::name)) {
+      kept.push_back(mapping.text);
+    }
+  }
+  return absl::StrJoin(kept, ",");
+}
+
 Properties controller_properties(const Properties& all, ConfigReader& reader,
                                  const ServerPlan& plan) {
   const NodeLayout& layout = plan.layout;
@@ -146,6 +158,10 @@ Properties controller_properties(const Properties& all, ConfigReader& reader,
   }
   rewrite(out, "process.roles", "controller");
   rewrite(out, "listeners", format_listeners({layout.controller_listener}));
+  if (const Properties::Entry* map = all.find(kProtocolMapKey);
+      map != nullptr && layout.is_broker) {
+    rewrite(out, std::string(kProtocolMapKey), without_broker_listeners(map->value, layout));
+  }
   rewrite(out, "metadata.log.dir", layout.controller_directory);
   controller::VoterAddresses voters = plan.bootstrap.voters;
   if (voters.empty()) voters[ControllerId{layout.id}] = controller_address(layout, {});

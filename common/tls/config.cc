@@ -87,26 +87,34 @@ SecurityProtocol mapped_protocol(ConfigReader& reader, const std::string& listen
   const std::string protocol = listener_protocol(map, listener);
   const std::optional<SecurityProtocol> known = parse_security_protocol(protocol);
   const std::vector<ProtocolMapping> mappings = parse_protocol_map(map);
-  const auto has_entry = [&](const std::string& name) {
-    return std::ranges::any_of(mappings, [&](const ProtocolMapping& mapping) {
-      return mapping.well_formed && absl::EqualsIgnoreCase(mapping.listener, name);
-    });
+  const auto is_own = [&](const ProtocolMapping& mapping) {
+    return mapping.well_formed && absl::EqualsIgnoreCase(mapping.listener, listener);
+  };
+  const auto contradicts = [&](const ProtocolMapping& mapping) {
+    return is_own(mapping) && !absl::EqualsIgnoreCase(mapping.protocol, protocol);
+  };
+  // Entries such as SSL:SSL are Kafka's defaults, and a broker has listeners of any name.
+  const auto may_be_meant = [&](const ProtocolMapping& mapping) {
+    return mapping.well_formed &&
+           parse_security_protocol(mapping.protocol) != SecurityProtocol::kPlaintext &&
+           (is_controller ? !parse_security_protocol(mapping.listener).has_value()
+                          : absl::EqualsIgnoreCase(mapping.listener, "CONTROLLER"));
   };
   // A broker reports malformed entries with its own listeners.
   const auto malformed = std::ranges::find(mappings, false, &ProtocolMapping::well_formed);
+  const auto stray = std::ranges::find_if(mappings, may_be_meant);
   if (is_controller && malformed != mappings.end()) {
     reader.fail(kProtocolMapKey,
                 absl::StrCat("\"", malformed->text, "\" is not of the form NAME:PROTOCOL"));
-  } else if (!known.has_value() && has_entry(listener)) {
+  } else if (std::ranges::any_of(mappings, contradicts)) {
+    reader.fail(kProtocolMapKey, absl::StrCat(listener, " has two protocols. Remove one entry"));
+  } else if (!known.has_value() && std::ranges::any_of(mappings, is_own)) {
     reader.fail(kProtocolMapKey,
                 absl::StrCat(protocol, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
-  } else if (!known.has_value() && has_entry("CONTROLLER") &&
-             parse_security_protocol(listener_protocol(map, "CONTROLLER")) !=
-                 SecurityProtocol::kPlaintext) {
-    reader.fail(
-        kProtocolMapKey,
-        absl::StrCat("the controller listener is named ", listener,
-                     ", so the entry for CONTROLLER does not secure it. Add one for ", listener));
+  } else if (!known.has_value() && stray != mappings.end()) {
+    reader.fail(kProtocolMapKey,
+                absl::StrCat("the controller listener is named ", listener, ", so the entry for ",
+                             stray->listener, " does not secure it. Add one for ", listener));
   }
   return known.value_or(SecurityProtocol::kPlaintext);
 }

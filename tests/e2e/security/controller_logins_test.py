@@ -174,6 +174,9 @@ class MistypedProtocol(unittest.TestCase):
         for name, entry, said in (("CONTROLLER", "CONTROLLER:PLAINTEXT", ""),
                                   ("CONTROLLER", "CONTROLLER:TLS", "TLS is not PLAINTEXT"),
                                   ("CONTROLLER", "CONTROLLER=SSL", "NAME:PROTOCOL"),
+                                  ("CONTROLLER", "PLAINTEXT:PLAINTEXT,SSL:SSL", ""),
+                                  ("CONTROLLER", "CONTROLER:SSL", "the entry for CONTROLER"),
+                                  ("CONTROLLER", "CONTROLLER:SSL,CONTROLLER:PLAINTEXT", "listener.security"),
                                   ("CTRL", "CONTROLLER:SSL", "is named CTRL")):
             with open(path, "w", encoding="utf-8") as file:
                 file.write(f"process.roles=controller\nnode.id=1\nlog.dirs={cluster.directory}/data\n"
