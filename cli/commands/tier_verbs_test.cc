@@ -151,6 +151,18 @@ TEST_F(TierVerbTest, DoctorNamesATieredTopicThatFreesNoDisk) {
   EXPECT_THAT(advise_local_retention(client).value().met, testing::StartsWith("topic keeps: "));
 }
 
+TEST_F(TierVerbTest, DoctorSaysWhenAclsHideTopicsFromIt) {
+  given(Kind::kDescribeTopics,
+        R"(describe_topics { topics { name: "seen" replication_factor: 2 } })");
+  proto::DescribeClusterAnswer cluster;
+  cluster.add_brokers();
+  cluster.add_brokers();
+  cluster.set_topics(1);
+  EXPECT_TRUE(advise_readiness(client, cluster).empty());
+  cluster.set_topics(3);
+  EXPECT_EQ(advise_readiness(client, cluster).at(0).met, "only 1 of 3 topics were checked");
+}
+
 TEST_F(TierVerbTest, VerifyNamesTheOffsetsOfMissingAndDamagedObjects) {
   const tier::Manifest manifest = upload(new_owner(), "t", 1);
   commit(manifest);

@@ -429,8 +429,12 @@ class Doctor {
          advise_degraded(cluster, quorum.has_value() ? &quorum.value() : nullptr)) {
       report_.warn("replicas", advice);
     }
-    for (const Advice& advice : advise_readiness(admin, cluster)) report_.warn("readiness", advice);
-    if (const auto advice = advise_local_retention(admin)) report_.warn("readiness", *advice);
+    const std::vector<Advice> readiness = advise_readiness(admin, cluster);
+    for (const Advice& advice : readiness) report_.warn("readiness", advice);
+    if (const auto advice = advise_local_retention(admin);
+        advice.has_value() && !std::ranges::contains(readiness, advice->met, &Advice::met)) {
+      report_.warn("readiness", *advice);
+    }
   }
 
   const DoctorOptions& options_;

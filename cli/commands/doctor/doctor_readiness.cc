@@ -34,6 +34,7 @@ struct TopicReview {
   std::map<int32_t, std::string> racks;  // of all brokers; empty unless there are several racks
   std::string default_min_in_sync;
 
+  int32_t seen = 0;
   std::vector<std::string> thin_internal;
   std::vector<std::string> thin;
   std::vector<std::string> one_in_sync;
@@ -48,6 +49,7 @@ struct TopicReview {
   }
 
   void add(const proto::TopicView& topic) {
+    ++seen;
     if (topic.replication_factor() < wanted_replicas) {
       (topic.internal() ? thin_internal : thin).push_back(topic.name());
     }
@@ -75,7 +77,7 @@ std::string default_min_in_sync(client::AdminClient& client) {
 }
 
 Advice advise_unlisted_topics(const Problem& problem) {
-  return {"the topics were not all checked: " + problem.came_back, problem.cause, problem.next};
+  return {"the topics were not all checked", problem.came_back, "run barnabas doctor again"};
 }
 
 }  // namespace
@@ -137,7 +139,14 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
   const auto listed =
       client::for_each_topic(client, /*partitions=*/!review.racks.empty(),
                              [&](const proto::TopicView& topic) { review.add(topic); });
-  if (!listed) out.push_back(advise_unlisted_topics(listed.error()));
+  if (!listed) {
+    out.push_back(advise_unlisted_topics(listed.error()));
+  } else if (review.seen < cluster.topics()) {
+    out.push_back(
+        {absl::StrCat("only ", review.seen, " of ", cluster.topics(), " topics were checked"),
+         "this user may not describe the others, or they were just deleted",
+         "run barnabas doctor as a user with Describe on all topics"});
+  }
 
   const auto add = [&](const std::vector<std::string>& topics, const std::string& what,
                        const char* cause, const std::string& fix) {
