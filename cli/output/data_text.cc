@@ -3,18 +3,20 @@
 #include <absl/strings/ascii.h>
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "cli/output/output.h"
-#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
 
-// The emitter quotes only for YAML's syntax, not a string that reads as a number or a boolean.
+// The emitter quotes only for YAML's syntax: not a string that reads as a number or a boolean, nor
+// one with a character that needs an escape.
 void emit_string(const std::string& text, YAML::Emitter& out) {
   bool flag = false;
-  const bool is_plain = !text.empty() && absl::ascii_isalpha(text[0]) && is_safe_text(text) &&
+  const bool is_plain = !text.empty() && absl::ascii_isalpha(text[0]) &&
+                        std::ranges::all_of(text, absl::ascii_isprint) &&
                         !YAML::convert<bool>::decode(YAML::Node(text), flag);
   out << (is_plain ? YAML::Auto : YAML::DoubleQuoted) << text;
 }
