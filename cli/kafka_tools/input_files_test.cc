@@ -22,6 +22,7 @@ TEST(OffsetsCsv, ReadsWhatSpreadsheetsSave) {
            "Plan, for Monday\n\nOffset,Topic,Partition\n1200,t,0\n15,t,1\n",
            "\nWarn: Partition 0 from topic t is empty.\ng,t,0,1200\ng,t,1,15\nother,t,2,9\n",
            ",t,0,1200\n,t,1,15\n",
+           "\"t\"\xc2\xa0,0,1200\nt,1,15\n",
            "Plan for \"g\"\ntopic;partition;offset\nt;0;1200\n# 5\" disks\nt;1;15\n",
        }) {
     const auto plan = parse_reset_plan(text);

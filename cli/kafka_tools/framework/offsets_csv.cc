@@ -73,6 +73,10 @@ std::string_view trim_blanks(std::string_view text) {
   return text;
 }
 
+int is_byte_of_blank(unsigned char byte) {
+  return std::string_view(" \t\xc2\xa0").contains(static_cast<char>(byte)) ? 1 : 0;
+}
+
 // libcsv is fed single bytes, because it reports lines and quoting only between its calls.
 Result<std::vector<CsvRow>> split_csv(std::string_view text, char delimiter) {
   struct Reader {
@@ -101,8 +105,10 @@ Result<std::vector<CsvRow>> split_csv(std::string_view text, char delimiter) {
   int line = 1;
   for (const char byte : std::string(text) + '\n') {
     if (!std::exchange(reader.is_in_row, true)) reader.row = {line, {}};
-    // A title or a comment may have a quote in an unquoted field.
-    csv_set_opts(&reader.parser, CSV_REPALL_NL | (reader.parser.quoted != 0 ? CSV_STRICT : 0));
+    // An unquoted title may hold a quote, and a no-break space may follow a closing one.
+    const bool quoted = reader.parser.quoted != 0;
+    csv_set_opts(&reader.parser, CSV_REPALL_NL | (quoted ? CSV_STRICT : 0));
+    csv_set_space_func(&reader.parser, quoted ? is_byte_of_blank : nullptr);
     if (csv_parse(&reader.parser, &byte, 1, end_field, end_row, &reader) != 1) break;
     if (byte == '\n') ++line;
   }
