@@ -95,13 +95,13 @@ class Parts(unittest.TestCase):
 
     def test_ci_counts_every_part_and_fails_with_any(self):
         passes, fails = "echo 1 skipped; echo 7 passed, 0 failed", "echo 2 passed, 1 failed; exit 1"
-        self.assertEqual(self.ci(passes, passes), (0, "16 passed, 0 failed"))
-        self.assertEqual(self.ci(passes, fails), (1, "11 passed, 1 failed"))
-        self.assertEqual(self.ci(fails, passes), (1, "11 passed, 1 failed"))
+        self.assertEqual(self.ci(passes, passes), (0, "17 passed, 0 failed"))
+        self.assertEqual(self.ci(passes, fails), (1, "12 passed, 1 failed"))
+        self.assertEqual(self.ci(fails, passes), (1, "12 passed, 1 failed"))
 
     def test_ci_fails_if_a_part_runs_nothing(self):
         for nothing in ("echo 0 passed, 0 failed", "true", "exit 9"):
-            self.assertEqual(self.ci("echo 7 passed, 0 failed", nothing), (1, "9 passed, 1 failed"))
+            self.assertEqual(self.ci("echo 7 passed, 0 failed", nothing), (1, "10 passed, 1 failed"))
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 
 # After `quick`, .ci/run runs these. docs/internals/notes/build.md has its time budget.
 # shellcheck disable=SC2034
-ci_parts=(thorough lint asan-core)
+ci_parts=(thorough injected lint asan-core)
 # `secure` and `asan` include these.
 core_parts=(secure-core asan-core)
 all_parts=(
