@@ -1,5 +1,8 @@
 #include <gmock/gmock.h>
 
+#include <deque>
+
+#include "broker/tier/read/reader.h"
 #include "broker/tier/testing/tiered_nodes.h"
 
 namespace barnabas::tier {
@@ -164,6 +167,31 @@ TEST_F(TierReads, SearchesByTimeMatchAScanOfAllRecords) {
                 hit == times.end() ? -1 : hit - times.begin());
     }
   }
+}
+
+TEST_F(TierReads, TheFootersOfFinishedObjectsDoNotStallAReader) {
+  produce_records(150);
+  tier_all(a);
+  constexpr size_t kCacheBytes = 8'000;  // an entry takes over 1,000
+  ASSERT_GT(manifest->objects_size(), 10);
+  std::deque<Task> jobs;
+  Loader small({&store, a.loop,
+                [&](Task read, Task then) {
+                  jobs.push_back(std::move(read));
+                  jobs.push_back(std::move(then));
+                },
+                [](const TopicPartition&) {}, kCacheBytes});
+  // No time passes, so only a release makes room.
+  Offset next{0};
+  for (int i = 0; i < 1000 && next < image.tier->end; ++i) {
+    if (const auto read = Reader(small, {}, *image.tier).read(next, 1 << 20, image.tier->end, true);
+        read.ok()) {
+      kafka::BatchStream batches(read->batches.view());
+      while (const auto batch = batches.next()) next = batch->next_offset();
+    }
+    for (; !jobs.empty(); jobs.pop_front()) jobs.front()();
+  }
+  EXPECT_EQ(next, Offset{150});
 }
 
 TEST(PieceCacheTest, UnreadBlocksStayWithinTheLimit) {

@@ -59,7 +59,7 @@ class Loader {
   // These load only if no other read waits for room. nullptr: the footer is not there yet.
   FooterPtr footer_ahead(const Place& place) EXCLUDES(mutex_);
   void block_ahead(const Place& place, const FooterPtr& footer, int index) EXCLUDES(mutex_);
-  // The caller is done with the block.
+  // The caller is done with the block, or with the footer if `index` is PieceCache::kFooter.
   void release(const Place& place, int index) EXCLUDES(mutex_);
 
   // A manifest that this broker has written and may commit.

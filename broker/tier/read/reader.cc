@@ -91,6 +91,10 @@ absl::StatusOr<Reader::Records> Reader::read(Offset from, size_t max_bytes, Offs
   reached("tier: records were read");
   const bool finished = skipped + size == at.bytes->size();
   if (finished) loader_.release(place(at.object), at.block);
+  // Otherwise the footers of small objects would fill the cache, and stall every reader.
+  if (end.value() >= manifest_->objects(at.object).end()) {
+    loader_.release(place(at.object), PieceCache::kFooter);
+  }
   // A look at a few records should cost no more than their block.
   if (finished || size >= at.bytes->size() / 8) read_ahead(at);
   return out;
