@@ -397,7 +397,7 @@ bool FaultDriver::strike(const PlannedFault& fault) {
       // First the leader answers, and the follower's next question is on its way.
       const Duration dies = kOneFetch + within(*random, fault.length);
       later(dies, [this, name = a_broker, power] {
-        if (healed_ || !cluster_.running(name)) return;
+        if (healed_ || !cluster_.running(name) || others_are_needed()) return;
         if (power) {
           cluster_.cut_power(name);
         } else {

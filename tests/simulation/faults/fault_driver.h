@@ -12,9 +12,9 @@
 //   - a broker's disk may be wiped only while every partition has another in-sync replica on a
 //     broker that runs and that the active controller has just heard, and not before those wiped
 //     earlier are back in sync; and until it has come back with its new disk no other broker is
-//     stopped cleanly. Otherwise, with min ISR 1, the others could be fenced for their silence, or
-//     leave, while nobody can know that the wiped one is dead: it would be the whole in-sync set by
-//     a committed decision (docs/internals/notes/replication.md#the-isr-after-a-restart);
+//     stopped cleanly or, with min ISR 1, killed. Otherwise the others could leave the ISR before
+//     the controller can know that the wiped one is dead: it would be the whole ISR by a committed
+//     decision (docs/internals/notes/replication.md#the-isr-after-a-restart);
 //   - one of a broker's several disks may fail, hang or be missing for a while. An operator then
 //     restarts the broker. It may be replaced whenever the broker may be wiped;
 //   - any file of one broker, always the same, may get a bad bit or a zeroed block, and while the
