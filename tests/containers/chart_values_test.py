@@ -22,6 +22,11 @@ STORE = {"volumes": [{"name": "store", "persistentVolumeClaim": {"claimName": "s
 SHOP = {"name": "shop", "existingSecret": "shop", "acls": [
     {"topic": "orders", "prefix": True, "operations": ["read", "write"]}, {"group": "orders", "operations": ["read"]}]}
 
+CLI_AT_LEVEL_9 = """#!/bin/bash
+if [[ "$1 $2" != "upgrade status" ]]; then exec /usr/bin/barnabas "$@"; fi
+/usr/bin/barnabas "$@" | jq '.finalized = 9'
+"""
+
 
 class ChartValues(KubernetesTest):
     def issue(self, secret, names):
@@ -177,6 +182,19 @@ class ChartValues(KubernetesTest):
         self.assertEqual([topic["partition_count"] for topic in self.barnabas("topic", "list")["topics"]], [2])
         self.tool("kubectl", "delete", "secret/kafka-node")
         self.assert_refused("the Secret kafka-node is missing")
+
+    def test_no_upgrade_below_the_oldest_level(self):
+        """No node of this release runs below level 10, so the hook gets a `barnabas` that reports level 9."""
+        self.helm("install", single=True, security={"enabled": False})
+        stand_in = self.kubelet.image.root / "usr/local/bin/barnabas"
+        stand_in.parent.mkdir(parents=True, exist_ok=True)
+        stand_in.touch(0o755, exist_ok=False)
+        self.addCleanup(stand_in.unlink, missing_ok=True)
+        stand_in.write_text(CLI_AT_LEVEL_9)
+        changed = {"brokers": {"podAnnotations": {"rolled": "once"}}, "upgrade": {"force": True}}
+        self.assert_refused("metadata.version 9. First upgrade to 0.2.0", **changed)
+        stand_in.unlink()
+        self.helm("upgrade", **changed)
 
     def test_plaintext_and_a_new_host_name(self):
         self.assertEqual(self.follow_notes(self.helm("install", single=True, security={"enabled": False}).stdout)[1],
