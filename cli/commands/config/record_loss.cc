@@ -32,6 +32,19 @@ std::string shown_value(const Setting& setting) {
   return setting.assumed ? kUnknownDefault : setting.value;
 }
 
+// `deletes`: whether retention applies.
+bool loses_records(const Setting& old, const Setting& now, bool deletes) {
+  if (old.assumed && now.assumed) return false;
+  const std::string from = value_or_extreme(old, /*keeps_most=*/true);
+  const std::string to = value_or_extreme(now, /*keeps_most=*/false);
+  const auto adds = [&](const char* policy) {
+    return absl::StrContains(to, policy) && !absl::StrContains(from, policy);
+  };
+  const bool ends_tiering = from == "true" && !absl::EqualsIgnoreCase(to, "true");
+  return ends_tiering || adds("delete") || adds("compact") ||
+         (deletes && retention_of(to) < retention_of(from));
+}
+
 }  // namespace
 
 bool can_lose_records(const std::string& key) {
@@ -49,19 +62,20 @@ std::vector<std::string> record_losses(const std::vector<Setting>& before,
   for (const Setting& old : before) {
     const auto now = std::ranges::find(after, old.key, &Setting::key);
     if (!can_lose_records(old.key) || now == after.end()) continue;
-    if (old.assumed && now->assumed) continue;
-    const std::string from = value_or_extreme(old, /*keeps_most=*/true);
-    const std::string to = value_or_extreme(*now, /*keeps_most=*/false);
-    const auto adds = [&](const char* policy) {
-      return absl::StrContains(to, policy) && !absl::StrContains(from, policy);
-    };
-    const bool ends_tiering = from == "true" && !absl::EqualsIgnoreCase(to, "true");
-    if (ends_tiering || adds("delete") || adds("compact") ||
-        (deletes && retention_of(to) < retention_of(from))) {
+    if (loses_records(old, *now, deletes)) {
       out.push_back(absl::StrCat(old.key, ": ", shown_value(old), " -> ", shown_value(*now)));
     }
   }
   return out;
+}
+
+bool reset_can_lose_records(const std::string& key, const std::string& value,
+                            const std::vector<Setting>& defaults) {
+  const bool delays_compaction = key == "min.compaction.lag.ms" || key == "delete.retention.ms";
+  if (!can_lose_records(key) && !delays_compaction) return false;
+  const auto fallback = std::ranges::find(defaults, key, &Setting::key);
+  return fallback == defaults.end() ||
+         loses_records({key, value, "topic"}, *fallback, /*deletes=*/true);
 }
 
 }  // namespace barnabas::cli

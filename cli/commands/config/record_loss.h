@@ -9,6 +9,8 @@
 
 namespace barnabas::cli {
 
+using client::Setting;
+
 // Stands for an assumed value.
 inline constexpr char kUnknownDefault[] = "the cluster's default";
 
@@ -19,5 +21,10 @@ bool can_lose_records(const std::string& key);
 // assumed value counts as the worst case.
 std::vector<std::string> record_losses(const std::vector<Setting>& before,
                                        const std::vector<Setting>& after);
+
+// Whether a topic's own value keeps records that its default would not, whatever the topic's other
+// settings are. A key that `defaults` lacks counts as the worst case.
+bool reset_can_lose_records(const std::string& key, const std::string& value,
+                            const std::vector<Setting>& defaults);
 
 }  // namespace barnabas::cli

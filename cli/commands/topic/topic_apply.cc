@@ -135,13 +135,27 @@ int apply_changes(const Context& context, const std::vector<TopicChange>& change
   return tally.exit();
 }
 
+// Empty if the user may not read them.
+Result<std::vector<Setting>> topic_defaults(AdminClient& client) {
+  auto defaults = client::settings_below(client, {ConfigTarget::Kind::kTopic, ""});
+  if (!defaults && defaults.error().exit == ExitCode::kUnauthorised) return std::vector<Setting>();
+  return defaults;
+}
+
 Result<TopicPlan> validated_plan(const Context& context, const TopicFile& file, bool prune) {
   AdminClient& client = context.client;
   TRY_ASSIGN(const ClusterTopics existing, read_cluster_topics(client, {}));
   std::vector<const proto::TopicView*> listed;
+  std::vector<Setting> defaults;
+  bool needs_defaults = false;
   for (const TopicSpec& spec : file.topics) {
     const auto found = existing.find(spec.name);
-    if (found != existing.end()) listed.push_back(&found->second);
+    if (found == existing.end()) continue;
+    listed.push_back(&found->second);
+    needs_defaults = needs_defaults || omits_configs(spec, found->second);
+  }
+  if (needs_defaults) {
+    TRY_ASSIGN(defaults, topic_defaults(client));
   }
   if (const auto visible = client::check_configs_visible(client, listed); !visible) {
     if (visible.error().exit != ExitCode::kUnauthorised) return visible.error();
@@ -149,7 +163,7 @@ Result<TopicPlan> validated_plan(const Context& context, const TopicFile& file, 
                        << escape_text(visible.error().tried + ": " + visible.error().came_back)
                        << '\n';
   }
-  TopicPlan plan = plan_topics(file.topics, existing, prune);
+  TopicPlan plan = plan_topics(file.topics, existing, defaults, prune);
   for (const TopicChange& change : plan.changes) {
     TRY_ASSIGN(const proto::Error error, send_change(client, change, /*validate_only=*/true));
     if (error_of(error) == ErrorCode::kNone) continue;
@@ -203,8 +217,9 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
   const TopicFile file = parse_topic_file(*text);
   if (!file.errors.empty()) return reject_file(output, options.file, file.errors, ExitCode::kUsage);
   ASSIGN_OR_FAIL(output, const TopicPlan planned, validated_plan(context, file, options.prune));
-  const auto& [changes, errors] = planned;
+  const auto& [changes, errors, kept] = planned;
   if (!errors.empty()) return reject_file(output, options.file, errors, ExitCode::kPrecondition);
+  for (const std::string& note : kept) output.note(note);
   for (const TopicSpec& topic : file.topics) {
     for (const auto& [key, value] : topic.configs) warn_if_without_effect(output, key, value);
   }

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/commands/config/record_loss.h"
 #include "cli/output/output.h"
-#include "client/operations/settings.h"
 #include "metadata/settings/config_keys.h"
 #include "metadata/settings/schema_settings.h"
 
@@ -46,7 +46,8 @@ TopicChange creation_of(const TopicSpec& spec) {
   return change;
 }
 
-void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPlan& plan) {
+void plan_configs(const TopicSpec& spec, const proto::TopicView& topic,
+                  const std::vector<Setting>& defaults, TopicPlan& plan) {
   std::map<std::string, std::string> current;
   for (const proto::ConfigEntry& entry : topic.configs()) current[entry.key()] = entry.value();
   TopicChange change{"configure", spec.name, "", spec.line};
@@ -70,6 +71,12 @@ void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPla
     if (spec.configs.contains(key) || is_operational(key)) continue;
     // Only an explicit value lifts the protection, and not a file that is older than it.
     if (key == metadata::TopicSettings::deletion_protection_row.name) continue;
+    if (reset_can_lose_records(key, value, defaults)) {
+      plan.kept.push_back(absl::StrCat("topic ", spec.name, " keeps ", key, "=", value,
+                                       ", because the default could delete records. To change it, "
+                                       "write the new value in the file"));
+      continue;
+    }
     proto::ConfigChange& unset = *resource.add_changes();
     unset.set_key(key);
     unset.set_operation(proto::ConfigChange::DELETE);
@@ -79,7 +86,8 @@ void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPla
   if (!parts.empty()) plan.changes.push_back(std::move(change));
 }
 
-void plan_existing(const TopicSpec& spec, const proto::TopicView& topic, TopicPlan& plan) {
+void plan_existing(const TopicSpec& spec, const proto::TopicView& topic,
+                   const std::vector<Setting>& defaults, TopicPlan& plan) {
   const auto refuse = [&](const auto&... why) {
     plan.errors.push_back(absl::StrCat("line ", spec.line, ": topic ", spec.name, why...));
   };
@@ -88,7 +96,7 @@ void plan_existing(const TopicSpec& spec, const proto::TopicView& topic, TopicPl
     refuse(" has replication factor ", topic.replication_factor(),
            "; change it with barnabas partition move");
   }
-  plan_configs(spec, topic, plan);
+  plan_configs(spec, topic, defaults, plan);
   const int32_t count = spec.partitions.value_or(topic.partition_count());
   if (count < topic.partition_count()) {
     refuse(" has ", topic.partition_count(), " partitions, which cannot be reduced to ", count);
@@ -112,14 +120,20 @@ TopicSpec spec_of(const proto::TopicView& topic) {
   return spec;
 }
 
+bool omits_configs(const TopicSpec& spec, const proto::TopicView& topic) {
+  return std::ranges::any_of(topic.configs(), [&](const proto::ConfigEntry& entry) {
+    return !spec.configs.contains(entry.key());
+  });
+}
+
 TopicPlan plan_topics(const std::vector<TopicSpec>& wanted, const ClusterTopics& existing,
-                      bool prune) {
+                      const std::vector<Setting>& defaults, bool prune) {
   TopicPlan plan;
   std::set<std::string> listed;
   for (const TopicSpec& spec : wanted) {
     listed.insert(spec.name);
     if (const auto found = existing.find(spec.name); found != existing.end()) {
-      plan_existing(spec, found->second, plan);
+      plan_existing(spec, found->second, defaults, plan);
     } else {
       plan.changes.push_back(creation_of(spec));
     }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/commands/topic/topic_file.h"
+#include "client/operations/settings.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::cli {
@@ -22,13 +23,17 @@ struct TopicChange {
 struct TopicPlan {
   std::vector<TopicChange> changes;  // deletions come last
   std::vector<std::string> errors;   // differences that `topic apply` cannot remove
+  std::vector<std::string> kept;     // a note on each config that is left out, but not reset
 };
 
 using ClusterTopics = std::map<std::string, proto::TopicView>;
 
 // Leaves out the configs that tools set for the time of a move or a repair.
 TopicSpec spec_of(const proto::TopicView& topic);
+// Whether the topic has a config that the file does not mention.
+bool omits_configs(const TopicSpec& spec, const proto::TopicView& topic);
+// `defaults`: the settings of a topic without configs. Empty if they are unknown.
 TopicPlan plan_topics(const std::vector<TopicSpec>& wanted, const ClusterTopics& existing,
-                      bool prune);
+                      const std::vector<client::Setting>& defaults, bool prune);
 
 }  // namespace barnabas::cli

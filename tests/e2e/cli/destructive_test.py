@@ -30,7 +30,7 @@ class Destructive(CliTest):
         self.run_cli("group", "seek", "g", "--topic", "orders", "--to", "start", "--execute")
         file = os.path.join(self.cluster.directory, "topics.yaml")
         with open(file, "w", encoding="utf-8") as out:
-            out.write("topics:\n  - name: customers\n")
+            out.write("topics:\n  - {name: customers, configs: {cleanup.policy: delete}}\n")
         before = self.run_cli("topic", "export")
         for words, loss in (
                 ("topic delete __consumer_offsets", "loses every group and its committed offsets"),

@@ -46,6 +46,27 @@ class TopicApply(CliTest):
         topic = self.exported()["007"]
         self.assertEqual((topic["partitions"], topic["configs"]), (2, {"retention.ms": 6000}))
 
+    def test_a_key_that_is_left_out_deletes_no_records(self):
+        kept = {"retention.ms": -1, "cleanup.policy": "compact", "min.compaction.lag.ms": 9000,
+                "delete.retention.ms": 10**9}
+        self.apply(yaml.safe_dump({"topics": [{"name": "ledger", "configs": kept | {"segment.ms": 9000}},
+                                              {"name": "short", "configs": {"retention.ms": 9000}}]}))
+        bare = "topics: [{name: ledger}, {name: short}]"
+        self.apply(bare, "--yes")
+        self.assertIn("topic ledger keeps retention.ms=-1", self.said)
+        self.assertEqual([topic.get("configs", {}) for topic in self.exported().values()], [kept, {}])
+        self.assertEqual(self.apply(bare), "no changes\n")
+        self.apply("topics: [{name: ledger, configs: {cleanup.policy: delete}}]", "--yes")
+        self.assertEqual(self.exported()["ledger"]["configs"], kept | {"cleanup.policy": "delete"})
+
+    def test_the_clusters_default_decides_whether_a_key_is_reset(self):
+        self.run_cli("config", "set", "--cluster", "log.retention.ms=5000", "log.retention.bytes=5000", "--yes")
+        self.addCleanup(self.run_cli, "config", "set", "--cluster", "--unset", "log.retention.ms",
+                        "--unset", "log.retention.bytes")
+        self.apply("topics: [{name: t, configs: {retention.ms: 9000, retention.bytes: 4000}}]")
+        self.apply("topics: [{name: t}]", "--yes")
+        self.assertEqual(self.exported()["t"]["configs"], {"retention.ms": 9000})
+
     def test_one_error_prevents_every_change(self):
         self.apply("topics: [{name: old, partitions: 2, replication_factor: 1}, {name: other}]")
         before = self.exported()
