@@ -17,6 +17,7 @@
 #include "storage/directory/leftovers.h"
 #include "storage/directory/state_files.h"
 #include "storage/disk/error_policy.h"
+#include "storage/journal/replay.h"
 
 namespace barnabas::storage {
 namespace {
@@ -130,8 +131,10 @@ class RealDataDirectory final : public DataDirectory {
         broker_epoch_ == kNoBrokerEpoch || identity_.metadata_version >= kBaselineLevel,
         "a broker has used a directory that an older release would open"));
     // No copy: a damaged marker does not match the broker epoch, and the stop counts as unclean.
-    return using_reserve(
-        [&] { return replace_file(disk_, file(kCleanStopName), clean_stop_text(broker_epoch_)); });
+    RETURN_IF_ERROR(using_reserve(
+        [&] { return replace_file(disk_, file(kCleanStopName), clean_stop_text(broker_epoch_)); }));
+    // The next start does not read them, and they may hold records that were deleted.
+    return remove_journals(disk_, path_);
   }
 
   OffsetCheckpoint recovery_points() const override { return recovery_points_; }

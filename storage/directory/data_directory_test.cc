@@ -78,6 +78,19 @@ TEST_F(DataDirectories, ASecondProcessIsRefused) {
   EXPECT_TRUE(absl::IsUnavailable(DataDirectory::open(disk_, "/data", 1, *random_).status()));
 }
 
+TEST_F(DataDirectories, ACleanStopRemovesTheJournalOnlyIfTheNextStartWillNotNeedIt) {
+  const std::string journal = "/data/00000000000000000001-0000000000000001.journal";
+  ASSERT_TRUE(open()->set_broker_epoch(BrokerEpoch{42}).ok());
+  ASSERT_TRUE(replace_file(disk_, journal, "erased").ok());
+  const auto after_a_crash = open();
+  ASSERT_TRUE(after_a_crash->mark_clean().ok());
+  EXPECT_TRUE(disk_.exists(journal));
+  ASSERT_TRUE(after_a_crash->set_broker_epoch(BrokerEpoch{43}).ok());
+  ASSERT_TRUE(after_a_crash->mark_clean().ok());
+  disk_.crash(*random_);
+  EXPECT_FALSE(disk_.exists(journal));
+}
+
 TEST_F(DataDirectories, S18_TheCleanStopMarkerIsGoneForGoodOnceTheDirectoryIsOpen) {
   {
     const auto directory = open();

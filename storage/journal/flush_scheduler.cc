@@ -121,7 +121,9 @@ void FlushScheduler::State::begin_round(Executor& here) {
   if (!failed.ok()) reached("storage: nothing is flushed after a failure");
   if (!failed.ok()) return end_round(std::move(round.participants), failed);
   if (journal != nullptr) sync_old_journal_logs(round);
-  if (round.participants.empty()) return end_round({}, absl::OkStatus());
+  if (round.participants.empty() && (journal == nullptr || !journal->waits_for_name())) {
+    return end_round({}, absl::OkStatus());
+  }
   SyncSet set = std::exchange(round.set, {});
   if (!round.entries.empty()) set.write = journal->write(round.entries, round.journaled);
   if (const absl::Status broken = check_invariants(); !broken.ok()) {
@@ -228,7 +230,7 @@ void FlushScheduler::State::sync_old_journal_logs(Round& round) {
   }
 }
 
-// Creating a journal file is slow, so `maker` does it, and a later round picks up the result.
+// Filling a journal file is slow, so `maker` does it, and a later round picks up the result.
 void FlushScheduler::State::prepare_journal_files() {
   std::optional<Made> ready;
   {
@@ -275,14 +277,15 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
         journal != nullptr && failure.ok() && !journal->due(loop.now(), 1).empty();
     busy = !dirty.empty() || !backlog.empty() || has_due_logs;
     if (busy) return begin_round_on(dirty.empty() || newest == nullptr ? loop : *newest);
-    if (journal != nullptr && journal->holds_rounds() && !std::exchange(timer_set, true)) {
+    if (journal != nullptr && !timer_set) {
       check_after = journal->next_check();
+      timer_set = check_after.has_value();
     }
   }
   if (check_after.has_value()) schedule_journal_check(*check_after);
 }
 
-// Runs a round on a timer, so that journaled logs are synced even when appends have stopped.
+// Runs a round on a timer, so that logs are synced and files cleared when appends have stopped.
 void FlushScheduler::State::schedule_journal_check(Duration age) {
   loop.post([weak = weak_from_this(), &loop = loop, age] {
     loop.after(age, [weak] {

@@ -1,7 +1,9 @@
 #include "storage/journal/flush_scheduler.h"
 
+#include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdlib>
@@ -16,6 +18,7 @@
 #include "common/sim/simulation.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/journal/journal.h"
+#include "storage/journal/replay.h"
 #include "storage/testing/memory_disk.h"
 #include "storage/testing/small_work.h"
 
@@ -381,6 +384,81 @@ TEST_P(JournalLoad, LogsThatDoNotFitIntoARoundWaitForTheNext) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Partitions, JournalLoad, testing::Values(300, 3000));
+
+// Each record has a text of its own, and only the journal holds it.
+class JournalClearing {
+ public:
+  explicit JournalClearing(size_t max_logs = JournalOptions().max_logs) {
+    EXPECT_TRUE(disk.make_directories("/d").ok());
+    disk.set_sync_latency(milliseconds(1));
+    const JournalOptions options{.directory = "/d", .file_bytes = 256 << 10, .max_logs = max_logs};
+    scheduler_.use(*Journal::open(disk, *seeded_random(1), options), loop_);
+  }
+
+  void append(size_t bytes) {
+    std::string text = absl::StrCat("<", written_.size(), ">");
+    written_.push_back(loop_.now());
+    text.resize(std::max(bytes, text.size()), 'v');
+    scheduler_.dirty(std::make_shared<CountingClient>(*disk.open("/d/log", OpenMode::kCreate),
+                                                      Buffer::own(std::move(text))));
+    run_for(milliseconds(5));
+  }
+  void run_for(Duration time) { simulation_.run_for(time); }
+
+  // The age of the oldest record in the journal's files.
+  std::optional<Duration> oldest() {
+    std::optional<Duration> most;
+    const std::vector<JournalUse> uses = *journal_files(disk, "/d");
+    for (const JournalUse& use : uses) {
+      const std::string bytes = *read_file(disk, journal_path("/d", use));
+      for (size_t block = 0; block < bytes.size(); block += kBlockBytes) {
+        const size_t at = block + kRoundHeaderBytes + kEntryHeaderBytes;
+        if (bytes[at] != '<') continue;
+        const Duration age = loop_.now() - written_.at(std::stoul(bytes.substr(at + 1, 10)));
+        most = std::max(most.value_or(age), age);
+      }
+    }
+    return most;
+  }
+  bool has_only_zeros() {
+    return std::ranges::all_of(*journal_files(disk, "/d"), [&](const JournalUse& use) {
+      return read_file(disk, journal_path("/d", use))->find_first_not_of('\0') == std::string::npos;
+    });
+  }
+
+  static inline const Duration kLimit = kJournalAges * JournalOptions().age;
+  MemoryDisk disk;
+
+ private:
+  Simulation simulation_{1};
+  SimExecutor& loop_ = simulation_.start_node("n");
+  FlushScheduler scheduler_{disk, loop_};
+  std::vector<Instant> written_;
+};
+
+TEST(JournalClearing, NoRecordStaysBeyondTheLimitWhateverTheLoad) {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    SCOPED_TRACE(seed);
+    const std::unique_ptr<Random> random = seeded_random(seed);
+    JournalClearing journal(seed % 3 == 0 ? 10 : 4096);
+    bool has_held_records = false;
+    for (int step = 0; step < 60; ++step) {
+      const uint64_t burst = random->chance(50) ? random->below(3) : random->below(100);
+      for (uint64_t i = 0; i < burst; ++i) journal.append(random->below(12'000));
+      journal.run_for(milliseconds(random->below(random->chance(50) ? 500 : 40'000)));
+      const std::optional<Duration> oldest = journal.oldest();
+      has_held_records = has_held_records || oldest.has_value();
+      ASSERT_LE(oldest.value_or(Duration::zero()), JournalClearing::kLimit);
+    }
+    EXPECT_TRUE(has_held_records);
+    journal.run_for(JournalClearing::kLimit);
+    ASSERT_TRUE(journal.has_only_zeros());
+    EXPECT_EQ(journal_files(journal.disk, "/d")->size(), 2u);
+    const uint64_t syncs = journal.disk.syncs_completed();
+    journal.run_for(10 * JournalClearing::kLimit);
+    EXPECT_EQ(journal.disk.syncs_completed(), syncs) << "an idle journal costs nothing";
+  }
+}
 
 TEST(FlushScheduler, OnARealDiskWithManyThreadsEverythingBecomesDurable) {
   const char* base = std::getenv("TEST_TMPDIR");

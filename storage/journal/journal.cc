@@ -45,8 +45,21 @@ std::string Journal::path(const JournalUse& use) const {
 }
 
 std::optional<Journal::NewFile> Journal::wanted(Instant now) {
+  if (is_disabled_ || making_) return std::nullopt;
+  // Under its old name, a half-cleared file would look damaged after a crash.
+  const auto to_clear = std::ranges::find_if(spares_, [&](const Spare& one) {
+    return one.name == Spare::kReady && one.leftovers.end > 0 &&
+           now - one.leftovers.since >= options_.age;
+  });
+  if (to_clear != spares_.end()) {
+    reached("journal: a file is cleared");
+    NewFile used{path(to_clear->use), to_clear->leftovers.end};
+    spares_.erase(to_clear);
+    making_ = true;
+    return used;
+  }
   const size_t there = spares_.size() + (current_.has_value() ? 1 : 0) + (old_.has_value() ? 1 : 0);
-  if (is_disabled_ || making_ || there >= 2 || now < not_before_) return std::nullopt;
+  if (there >= 2 || now < not_before_) return std::nullopt;
   making_ = true;
   return NewFile{path({next_number_++, 0}), options_.file_bytes};
 }
@@ -68,7 +81,7 @@ absl::StatusOr<FilePtr> Journal::make(Disk& disk, const NewFile& wanted) {
 void Journal::add(const NewFile& wanted, absl::StatusOr<FilePtr> made, Instant now) {
   making_ = false;
   if (made.ok()) {
-    add_spare(wanted.path, *std::move(made));
+    add_spare(wanted.path, *std::move(made), {});
   } else if (absl::IsResourceExhausted(made.status())) {
     not_before_ = now + kTryAgain;
   } else {
@@ -77,23 +90,30 @@ void Journal::add(const NewFile& wanted, absl::StatusOr<FilePtr> made, Instant n
 }
 
 // Files are used in the order of their numbers, so a file gets its final number only now.
-void Journal::add_spare(const std::string& name, FilePtr file) {
-  if (is_disabled_) return;
+void Journal::add_spare(const std::string& name, FilePtr file, Leftovers leftovers) {
+  if (is_disabled_) return disk_.unlink(name).IgnoreError();
   const JournalUse use{next_number_++, random_->next()};
-  const absl::Status renamed = disk_.rename(name, path(use));
-  if (!renamed.ok()) return disable(renamed);
-  spares_.push_back({use, std::move(file)});
+  if (const absl::Status renamed = disk_.rename(name, path(use)); !renamed.ok()) {
+    disk_.unlink(name).IgnoreError();
+    return disable(renamed);
+  }
+  spares_.push_back({use, std::move(file), leftovers});
+}
+
+// A round with its headers and the padding.
+bool Journal::has_room_for_a_round() const {
+  return current_->position + 2 * round_bytes_ <= options_.file_bytes;
 }
 
 size_t Journal::room(Instant now) {
   if (is_disabled_) return 0;
   reuse();
   const auto is_full = [&] {
-    // A round with its headers and the padding.
-    return current_->position + 2 * round_bytes_ > options_.file_bytes ||
-           current_->logs.size() >= options_.max_logs;
+    return !has_room_for_a_round() || current_->logs.size() >= options_.max_logs;
   };
-  if (current_.has_value() && current_->rounds == 0) current_->begun = now;
+  if (current_.has_value() && current_->rounds == 0 && current_->leftovers.end == 0) {
+    current_->begun = now;
+  }
   if (current_.has_value() && !old_.has_value()) {
     if (is_full() || now - current_->begun >= options_.age) set_old(now);
   }
@@ -107,19 +127,15 @@ void Journal::set_old(Instant since) {
   old_logs_ = old_->logs.size();
   if (old_->rounds > 0) end_ = {old_->use.number, old_->rounds};
   in_current_.clear();
-  index_old_logs();
-  if (old_->logs.empty()) recycle();
-}
-
-void Journal::index_old_logs() {
   for (size_t i = 0; i < old_->logs.size(); ++i) in_old_[old_->logs[i].get()] = i;
+  if (old_->logs.empty()) recycle();
 }
 
 void Journal::begin_file(Instant now) {
   const auto ready = std::find_if(spares_.begin(), spares_.end(),
                                   [](const Spare& one) { return one.name == Spare::kReady; });
   if (ready == spares_.end()) return;
-  current_.emplace(File{ready->use, std::move(ready->file), now, end_});
+  current_.emplace(File{ready->use, std::move(ready->file), now, end_, ready->leftovers});
   spares_.erase(ready);
 }
 
@@ -130,6 +146,10 @@ BlockWrite Journal::write(absl::Span<const JournalEntry> entries,
   const uint64_t at = current_->position;
   current_->position += bytes.size();
   ++current_->rounds;
+  // The last round also overwrites what is left, so that a busy journal never has to clear a file.
+  if (!has_room_for_a_round() && current_->leftovers.end > current_->position) {
+    bytes.resize(std::exchange(current_->leftovers, {}).end - at);
+  }
   for (const std::shared_ptr<FlushClient>& log : logs) {
     if (in_current_.insert(log.get()).second) current_->logs.push_back(log);
   }
@@ -177,6 +197,20 @@ void Journal::synced() {
   }
 }
 
+bool Journal::waits_for_name() const {
+  return std::ranges::any_of(
+      spares_, [](const Spare& one) { return one.name != Spare::kReady && one.leftovers.end > 0; });
+}
+
+std::optional<Duration> Journal::next_check() const {
+  const bool is_clearing = making_ || std::ranges::any_of(spares_, [](const Spare& one) {
+                             return one.leftovers.end > 0;
+                           });
+  if (old_.has_value() || is_clearing) return options_.age / 60;
+  if (current_ && (current_->rounds > 0 || current_->leftovers.end > 0)) return options_.age;
+  return std::nullopt;
+}
+
 // Spreads the syncs evenly, so that a round usually waits for at most one. All logs are due once
 // the current file is half full, or a third of `age` has passed.
 std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now, size_t at_most) const {
@@ -214,7 +248,9 @@ void Journal::recycle() {
     return;
   File free = *std::exchange(old_, std::nullopt);
   reached("journal: a file is used again");
-  add_spare(path(free.use), std::move(free.file));
+  const bool is_overwritten = free.position >= free.leftovers.end;
+  add_spare(path(free.use), std::move(free.file),
+            is_overwritten ? Leftovers{free.position, free.begun} : free.leftovers);
 }
 
 void Journal::disable(const absl::Status& why) {
@@ -223,14 +259,9 @@ void Journal::disable(const absl::Status& why) {
                << ". Each log is synced separately instead, which "
                << "is slower with many partitions";
   is_disabled_ = true;
-  spares_.clear();
-  if (!current_.has_value()) return;
-  if (!old_.has_value()) return set_old(Instant{});
-  for (std::shared_ptr<FlushClient>& log : current_->logs) {
-    if (!in_old_.contains(log.get())) old_->logs.push_back(std::move(log));
-  }
-  index_old_logs();
-  current_.reset();
+  for (const Spare& spare : std::exchange(spares_, {})) disk_.unlink(path(spare.use)).IgnoreError();
+  // One of the two files has just failed, so there is no old one beside the current one.
+  if (current_.has_value() && !old_.has_value()) set_old(Instant{});
 }
 
 }  // namespace barnabas::storage

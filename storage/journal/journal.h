@@ -9,6 +9,10 @@
 // all its logs are synced, a file is reused under a new name. Each round contains that name, so
 // rounds left from an earlier use are never mistaken for a continuation (S22).
 //
+// Those rounds may hold records that their logs have deleted since. Under load, new rounds
+// overwrite them. Otherwise the file is filled with zeros again, so no record stays beyond
+// kJournalAges.
+//
 // Only the thread that runs the flush scheduler's current round may use the journal. While the
 // journal has no usable file, the logs are synced directly.
 
@@ -48,17 +52,20 @@ struct JournalOptions {
   size_t max_logs = 4096;
 };
 
+// Named limit, in multiples of JournalOptions::age: how long a record can stay in the journal.
+inline constexpr int kJournalAges = 4;
+
 class Journal {
  public:
   // Preserves existing journal files.
   static absl::StatusOr<std::unique_ptr<Journal>> open(Disk& disk, Random& random,
                                                        JournalOptions options);
 
-  // wanted() returns a file that the journal needs, if any. The caller creates it with make(), on a
-  // thread that may block, and passes the result to add().
+  // wanted() returns a file that the journal needs created or cleared, if any. The caller does that
+  // with make(), on a thread that may block, and passes the result to add().
   struct NewFile {
     std::string path;
-    uint64_t bytes = 0;
+    uint64_t bytes = 0;  // to fill with zeros
   };
   std::optional<NewFile> wanted(Instant now);
   // Fills the file with zeros and waits for the disk. Thread-safe.
@@ -73,6 +80,9 @@ class Journal {
   // Adds the directory to `set` if a file has an unsynced name. Call synced() after the sync.
   void add_names(SyncSet& set);
   void synced();
+  // Whether a file cannot be cleared until that sync, which then needs a round even without
+  // appends.
+  bool waits_for_name() const;
 
   // The logs of the old file that this round must sync, so that the file can be reused in time.
   std::vector<std::shared_ptr<FlushClient>> due(Instant now, size_t at_most = SIZE_MAX) const;
@@ -84,20 +94,25 @@ class Journal {
   void reuse();
 
   // The delay after which the scheduler must check the journal again, even without appends.
-  Duration next_check() const { return is_done() ? options_.age : options_.age / 60; }
-  // Whether recovery would find any round to replay.
-  bool holds_rounds() const { return old_.has_value() || (current_ && current_->rounds > 0); }
+  // nullopt: no file holds a record.
+  std::optional<Duration> next_check() const;
 
   // Call after each step. Returns the first invariant that did not hold, or nullptr. The round must
   // then fail: a record that the journal acknowledged might not be found again (S22).
   const char* check_invariants();
 
  private:
+  // Rounds of a file's earlier uses. Only zeros follow `end`, and no round is older than `since`.
+  struct Leftovers {
+    uint64_t end = 0;
+    Instant since{};
+  };
   struct File {
     JournalUse use;
     FilePtr file;
     Instant begun;
     JournalEnd before;
+    Leftovers leftovers;
     uint64_t position = 0;
     uint32_t rounds = 0;
     std::vector<std::shared_ptr<FlushClient>> logs{};  // with entries in this file
@@ -106,9 +121,9 @@ class Journal {
   Journal(Disk& disk, Random& random, JournalOptions options, uint64_t next_number);
   std::string path(const JournalUse& use) const;
   void set_old(Instant since);
-  void index_old_logs();
   void begin_file(Instant now);
-  void add_spare(const std::string& name, FilePtr file);
+  bool has_room_for_a_round() const;
+  void add_spare(const std::string& name, FilePtr file, Leftovers leftovers);
   void recycle();
   void disable(const absl::Status& why);
 
@@ -128,6 +143,7 @@ class Journal {
   struct Spare {
     JournalUse use;
     FilePtr file;
+    Leftovers leftovers;
     enum { kNamed, kInFlight, kReady } name = kNamed;
   };
   std::vector<Spare> spares_;

@@ -248,7 +248,7 @@ TEST(JournalProperty, S23_DurableRecordsSurviveEveryRestart) {
   }
   for (const char* branch :
        {"journal: a start found rounds", "journal: a start brought records back",
-        "journal: a file is used again"}) {
+        "journal: a file is used again", "journal: a file is cleared"}) {
     EXPECT_EQ(reached_branches().count(branch), 1U) << "no seed came through: " << branch;
   }
 }

@@ -198,6 +198,46 @@ TEST_F(Journals, AnOldFileIsSettledThoughItIsNotFull) {
   EXPECT_FALSE(journal->is_done());
 }
 
+TEST_F(Journals, ABusyJournalOverwritesItsOldRoundsAndClearsNoFile) {
+  ASSERT_GT(room(), 0u);
+  for (int i = 0; i < 2000; ++i, now += std::chrono::milliseconds(100)) {
+    ASSERT_FALSE(journal->wanted(now).has_value()) << i;
+    write({entry(kBoard, i, std::string(random->below(14'000), 'v'))});
+    while (!journal->is_done()) journal->log_synced(log.get());
+  }
+}
+
+TEST_F(Journals, AFileIsClearedOnlyUnderItsNewName) {
+  write({entry(kBoard, 1, "erased")});
+  const std::string first = path();
+  now += std::chrono::minutes(1);
+  ASSERT_GT(journal->room(now), 0u);
+  journal->log_synced(log.get());
+  journal->reuse();
+  EXPECT_FALSE(journal->wanted(now).has_value());
+  EXPECT_TRUE(journal->waits_for_name());
+  ASSERT_GT(room(), 0u);
+  const auto wanted = journal->wanted(now);
+  ASSERT_TRUE(wanted.has_value());
+  EXPECT_NE(wanted->path, first);
+  EXPECT_TRUE(read_file(disk, wanted->path)->contains("erased"));
+  ASSERT_TRUE(Journal::make(disk, *wanted).ok());
+  EXPECT_EQ(*read_file(disk, wanted->path), std::string(256 << 10, '\0'));
+}
+
+TEST_F(Journals, ADisabledJournalRemovesItsFilesOnceTheirLogsAreSynced) {
+  const auto first = journal->wanted(now);
+  journal->add(*first, Journal::make(disk, *first), now);
+  const auto second = journal->wanted(now);
+  write({entry(kBoard, 1, "v")});
+  journal->add(*second, absl::InternalError("it failed"), now);
+  EXPECT_EQ(found(kBoard), std::vector<int64_t>{1});
+  journal->log_synced(log.get());
+  journal->reuse();
+  EXPECT_TRUE(journal_files(disk, kDataPath)->empty());
+  EXPECT_EQ(journal->next_check(), std::nullopt);
+}
+
 TEST_F(Journals, AFileThatHasVeryManyLogsIsFull) {
   std::vector<std::shared_ptr<FlushClient>> logs;
   for (size_t i = 0; i < JournalOptions().max_logs; ++i) logs.push_back(std::make_shared<NoLog>());

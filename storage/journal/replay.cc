@@ -158,10 +158,14 @@ absl::StatusOr<JournaledTails> read_journals(Disk& disk, const std::string& dire
 }
 
 absl::Status remove_journals(Disk& disk, const std::string& directory) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> names, journal_names(disk, directory));
+  ASSIGN_OR_RETURN(std::vector<std::string> names, journal_names(disk, directory));
   if (names.empty()) return absl::OkStatus();
-  for (const std::string& name : names) {
-    RETURN_IF_ERROR(disk.unlink(absl::StrCat(directory, "/", name)));
+  // At a stop, the flush scheduler's last round may still rename a file.
+  while (!names.empty()) {
+    for (const std::string& name : names) {
+      RETURN_IF_ERROR(unlink_if_exists(disk, absl::StrCat(directory, "/", name)));
+    }
+    ASSIGN_OR_RETURN(names, journal_names(disk, directory));
   }
   return sync_directory(disk, directory);
 }

@@ -19,9 +19,9 @@ _FOLDERS = {
     "schema": ["", "avro", "protobuf", "regex", "json", "formats"],
     "storage": [
         "disk",
-        "directory",
         "kv",
         "journal",
+        "directory",
         "log/segment",
         "log/state",
         "log",

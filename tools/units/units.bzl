@@ -37,7 +37,7 @@ PRODUCT = {
     "admin_codecs": _cold("kafka/messages kafka/messages:record_visitors"),
     "schema": _hot("schema schema/avro schema/protobuf schema/regex schema/json schema/formats"),
     "storage": _hot("""
-        storage/disk storage/directory storage/journal storage/log/segment storage/log/state storage/log
+        storage/disk storage/journal storage/directory storage/log/segment storage/log/state storage/log
         storage/format
     """),
     "object_store": _cold("storage/remote storage/remote/s3"),

@@ -57,9 +57,10 @@ TEST_P(DamageMatrix, EveryFileAndEveryKindOfDamage) {
     expect_kept({path, Kind::kCut, path.ends_with("index") ? used / 48 * 24 : used / 2});
   }
   for (const char* suffix : {"log", "index", "timeindex", "txnindex", "snapshot", "crc", "copy",
-                             "journal", "metadata", "properties", "topic-checkpoint"}) {
+                             "metadata", "properties", "topic-checkpoint"}) {
     EXPECT_TRUE(suffixes.contains(suffix)) << suffix;
   }
+  EXPECT_EQ(suffixes.contains("journal"), ending() != Ending::kCleanStop);
 }
 
 TEST_P(DamageMatrix, HeaderFieldsOfBatches) {
