@@ -29,6 +29,11 @@ bool is_known_key(std::string_view name) {
          broker::find_kafka_key(name) != nullptr;
 }
 
+// Without that line, a listener could run in plaintext.
+bool is_misspelt_protocol_map(const std::string& key) {
+  return !is_known_key(key) && nearest_match(key, broker::all_key_names()) == kProtocolMapKey;
+}
+
 class UnusedKeys {
  public:
   explicit UnusedKeys(const Properties& properties)
@@ -117,6 +122,9 @@ void drop_unused_keys(ConfigReader& reader, Properties& out) {
     if (out.find(key) == nullptr) continue;
     const std::string value = reader.text(key, "");
     if (names_built_in_class(broker::unprefixed_key(key), value)) {
+      out.erase(key);
+    } else if (is_misspelt_protocol_map(key)) {
+      reader.fail(key, absl::StrCat("there is no such key; is ", kProtocolMapKey, " meant?"));
       out.erase(key);
     } else if (const std::string warning = unused.warning(key, value); !warning.empty()) {
       reader.warn(key, warning);

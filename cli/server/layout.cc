@@ -10,6 +10,7 @@
 
 #include "cli/server/settings.h"
 #include "client/connection/addresses.h"
+#include "common/tls/config.h"
 #include "common/uuid.h"
 
 namespace barnabas::cli::server {
@@ -132,6 +133,8 @@ void take_controller_listener(ConfigReader& reader, NodeLayout& layout,
   if (names.empty()) {
     names = {layout.is_broker || listeners.empty() ? "CONTROLLER" : listeners[0].name};
   }
+  // The controller never sees the keys of a listener that is not secured.
+  tls::check_controller_has_protocol(reader, names[0]);
   const auto bound = std::ranges::find(listeners, names[0], &Listener::name);
   const auto told = std::ranges::find(advertised, names[0], &Listener::name);
   const auto voter = layout.static_voters.find(ControllerId{layout.id});

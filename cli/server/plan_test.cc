@@ -157,6 +157,19 @@ TEST_F(ServerPlans, ASecuredControllerListenerWithoutItsKeysIsAnErrorInEveryRole
   }
 }
 
+TEST_F(ServerPlans, AControllerListenerWithSecurityKeysNeedsAProtocol) {
+  for (const char* line : {"listener.name.controller.ssl.client.auth=required\n",
+                           "listener.name.controller.sasl.enabled.mechanisms=PLAIN\n",
+                           "sasl.mechanism.controller.protocol=PLAIN\n"}) {
+    const std::string file = kCombined + std::string(line);
+    EXPECT_THAT(errors(of_file(file)), HasSubstr("CONTROLLER would run in plaintext"));
+    EXPECT_EQ(errors(of_file(file + "listener.security.protocol.map=CONTROLLER:PLAINTEXT\n")), "");
+  }
+  EXPECT_THAT(
+      errors(of_file(kCombined + std::string("listener.security.protocols.map=CONTROLLER:SSL\n"))),
+      HasSubstr("is listener.security.protocol.map meant?"));
+}
+
 TEST_F(ServerPlans, EachRoleGetsItsListenersKeysAndDirectory) {
   const ServerPlan plan =
       of_file(std::string(kCombined) +

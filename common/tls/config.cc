@@ -102,21 +102,38 @@ SecurityProtocol mapped_protocol(ConfigReader& reader, const std::string& listen
   };
   // A broker reports malformed entries with its own listeners.
   const auto malformed = std::ranges::find(mappings, false, &ProtocolMapping::well_formed);
+  const auto unknown = std::ranges::find_if(mappings, [&](const ProtocolMapping& mapping) {
+    return (is_controller || is_own(mapping)) && !parse_security_protocol(mapping.protocol);
+  });
   const auto stray = std::ranges::find_if(mappings, may_be_meant);
   if (is_controller && malformed != mappings.end()) {
     reader.fail(kProtocolMapKey,
                 absl::StrCat("\"", malformed->text, "\" is not of the form NAME:PROTOCOL"));
   } else if (std::ranges::any_of(mappings, contradicts)) {
     reader.fail(kProtocolMapKey, absl::StrCat(listener, " has two protocols. Remove one entry"));
-  } else if (!known.has_value() && std::ranges::any_of(mappings, is_own)) {
-    reader.fail(kProtocolMapKey,
-                absl::StrCat(protocol, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
+  } else if (unknown != mappings.end()) {
+    reader.fail(
+        kProtocolMapKey,
+        absl::StrCat(unknown->protocol, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
   } else if (!known.has_value() && stray != mappings.end()) {
     reader.fail(kProtocolMapKey,
                 absl::StrCat("the controller listener is named ", listener, ", so the entry for ",
                              stray->listener, " does not secure it. Add one for ", listener));
+  } else if (is_controller) {
+    check_controller_has_protocol(reader, listener);
   }
   return known.value_or(SecurityProtocol::kPlaintext);
+}
+
+// `named` is the listener that controller.listener.names stands for, and brokers connect to.
+void check_same_protocol(ConfigReader& reader, const ControllerListener& opened,
+                         const std::string& named) {
+  const std::string protocol = listener_protocol(reader.text(kProtocolMapKey, ""), named);
+  const SecurityProtocol meant =
+      parse_security_protocol(protocol).value_or(SecurityProtocol::kPlaintext);
+  if (meant == SecurityProtocol::kPlaintext || meant == opened.protocol) return;
+  reader.fail("listeners", absl::StrCat("the controller listener ", named, " uses ", protocol,
+                                        ", but ", opened.name, " does not. Name it ", named));
 }
 
 }  // namespace
@@ -202,6 +219,25 @@ std::optional<TlsSettings> read_metrics_settings(ConfigReader& reader) {
   return read_listener_settings(reader, kMetricsListener, SecurityProtocol::kSsl);
 }
 
+void check_controller_has_protocol(ConfigReader& reader, const std::string& listener) {
+  if (parse_security_protocol(listener_protocol(reader.text(kProtocolMapKey, ""), listener)) ||
+      reader.boolean(kMixedKey, false)) {
+    return;
+  }
+  const std::string prefix = listener_prefix(listener);
+  for (const auto& [key, entry] : reader.properties().entries()) {
+    const bool is_own =
+        key.starts_with(prefix) && (key.contains(".ssl.") || key.contains(".sasl."));
+    // GSSAPI is Kafka's default.
+    if (is_own || (key == "sasl.mechanism.controller.protocol" &&
+                   !absl::EqualsIgnoreCase(reader.text(key, ""), "GSSAPI"))) {
+      return reader.fail_hidden(
+          key, absl::StrCat("the listener ", listener,
+                            " would run in plaintext. Give it a protocol in ", kProtocolMapKey));
+    }
+  }
+}
+
 ControllerListener read_controller_listener(ConfigReader& reader, bool is_controller,
                                             const std::string& own_name) {
   std::vector<std::string> names = reader.list("controller.listener.names");
@@ -209,6 +245,7 @@ ControllerListener read_controller_listener(ConfigReader& reader, bool is_contro
   ControllerListener listener{.name = own_name.empty() ? names[0] : own_name};
   const SecurityProtocol protocol = listener.protocol =
       mapped_protocol(reader, listener.name, is_controller);
+  check_same_protocol(reader, listener, names[0]);
   listener.mixed =
       is_controller &&
       reader.boolean(kMixedKey, default_of<bool, ControllerTlsKeys::kMixedProtocols>());

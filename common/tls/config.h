@@ -36,6 +36,8 @@ struct ControllerListener {
   bool uses_tls = false;                                     // its protocol is SSL or SASL_SSL
   bool mixed = false;  // a controller accepts both TLS and plaintext
 };
+// Fails if the file has keys or a login for a controller's listener, but gives it no protocol.
+void check_controller_has_protocol(ConfigReader& reader, const std::string& listener);
 // `own_name` is the name in a controller's `listeners`, if any.
 ControllerListener read_controller_listener(ConfigReader& reader, bool is_controller,
                                             const std::string& own_name = "");

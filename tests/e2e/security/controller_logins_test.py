@@ -186,6 +186,22 @@ class MistypedProtocol(unittest.TestCase):
             self.assertEqual(ran.returncode != 0, bool(said), ran.stdout + ran.stderr)
             self.assertIn(said, ran.stdout + ran.stderr)
 
+    def test_a_controller_does_not_open_another_listener_than_the_secured_one(self):
+        cluster = harness.Barnabas(1, 0)
+        path, entries = os.path.join(cluster.directory, "other.properties"), "listener.security.protocol.map"
+        for name, line, said in (("PLAINTEXT", f"{entries}=CONTROLLER:PLAINTEXT", ""),
+                                 ("PLAINTEXT", f"{entries}=CONTROLLER:SSL", "Name it CONTROLLER"),
+                                 ("PLAINTEXT", f"{entries}=CONTROLLER:SASL_PLAINTEXT", "Name it CONTROLLER"),
+                                 ("CONTROLLER", "controller.listener.names=SSL", "Name it SSL"),
+                                 ("CONTROLLER", f"{entries}=SSL:CONTROLLER", "CONTROLLER is not PLAINTEXT"),
+                                 ("CONTROLLER", "sasl.mechanism.controller.protocol=PLAIN", "run in plaintext")):
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(f"node.id=1\nlog.dirs={cluster.directory}/data\ncontroller.quorum.voters=1@127.0.0.1:9093\n"
+                           f"listeners={name}://127.0.0.1:9093\n{line}\n")
+            ran = cluster.barnabas("config", "check", path, "--role", "controller", check=False)
+            self.assertEqual(ran.returncode != 0, bool(said), ran.stdout + ran.stderr)
+            self.assertIn(said, ran.stdout + ran.stderr)
+
 
 if __name__ == "__main__":
     harness.main()
