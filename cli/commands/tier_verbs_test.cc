@@ -163,6 +163,19 @@ TEST_F(TierVerbTest, DoctorSaysWhenAclsHideTopicsFromIt) {
   EXPECT_EQ(advise_readiness(client, cluster).at(0).met, "only 1 of 3 topics were checked");
 }
 
+TEST_F(TierVerbTest, DoctorSaysWhenAclsHideSettingsAndBlamesNoTopicForThem) {
+  given(Kind::kDescribeTopics, R"(describe_topics { topics { name: "t" replication_factor: 3 } })");
+  proto::DescribeClusterAnswer cluster;
+  for (int broker = 0; broker < 3; ++broker) cluster.add_brokers();
+  cluster.set_topics(1);
+  EXPECT_EQ(advise_readiness(client, cluster).at(0).met, "topic t: min.insync.replicas is 1");
+  given(Kind::kDescribeConfigs,
+        R"(describe_configs { resources { name: "t" error { code: 29 } } })");
+  const std::vector<Advice> advice = advise_readiness(client, cluster);
+  ASSERT_EQ(advice.size(), 1U);
+  EXPECT_EQ(advice[0].met, "the topics' settings were not all checked");
+}
+
 TEST_F(TierVerbTest, VerifyNamesTheOffsetsOfMissingAndDamagedObjects) {
   const tier::Manifest manifest = upload(new_owner(), "t", 1);
   commit(manifest);

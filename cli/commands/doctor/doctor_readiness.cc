@@ -39,6 +39,8 @@ struct TopicReview {
   std::vector<std::string> thin;
   std::vector<std::string> one_in_sync;
   std::vector<std::string> one_rack;
+  // They have no configs, or the user may not read them.
+  std::vector<proto::TopicView> bare;
 
   bool is_in_one_rack(const proto::PartitionView& partition) const {
     std::set<std::string> used;
@@ -50,6 +52,7 @@ struct TopicReview {
 
   void add(const proto::TopicView& topic) {
     ++seen;
+    if (topic.configs().empty()) bare.emplace_back().set_name(topic.name());
     if (topic.replication_factor() < wanted_replicas) {
       (topic.internal() ? thin_internal : thin).push_back(topic.name());
     }
@@ -78,6 +81,25 @@ std::string default_min_in_sync(client::AdminClient& client) {
 
 Advice advise_unlisted_topics(const Problem& problem) {
   return {"the topics were not all checked", problem.came_back, "run barnabas doctor again"};
+}
+
+// Drops the findings that rest on settings which could not be read.
+std::optional<Advice> advise_unread_settings(client::AdminClient& client, TopicReview& review) {
+  std::vector<const proto::TopicView*> bare;
+  std::set<std::string_view> names;
+  for (const proto::TopicView& topic : review.bare) {
+    bare.push_back(&topic);
+    names.insert(topic.name());
+  }
+  const auto visible = client::check_configs_visible(client, bare);
+  if (visible && !review.default_min_in_sync.empty()) return std::nullopt;
+  if (!visible) {
+    std::erase_if(review.one_in_sync,
+                  [&](const std::string& name) { return names.contains(name); });
+  }
+  return Advice{"the topics' settings were not all checked",
+                visible ? "the cluster's defaults could not be read" : visible.error().came_back,
+                "run barnabas doctor as a user with DescribeConfigs on the cluster and all topics"};
 }
 
 }  // namespace
@@ -145,8 +167,9 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
     out.push_back(
         {absl::StrCat("only ", review.seen, " of ", cluster.topics(), " topics were checked"),
          "this user may not describe the others, or they were just deleted",
-         "run barnabas doctor as a user with Describe on all topics"});
+         "run barnabas doctor as a user with Describe and DescribeConfigs on all topics"});
   }
+  if (auto unread = advise_unread_settings(client, review)) out.push_back(*std::move(unread));
 
   const auto add = [&](const std::vector<std::string>& topics, const std::string& what,
                        const char* cause, const std::string& fix) {
