@@ -28,8 +28,8 @@ TEST(Shrink, LeavesTheFewFaultsThatAMistakeNeeds) {
 
   const Shrunk small = shrink(trial, settings, verdict, [](const std::string&) {});
   EXPECT_EQ(small.verdict.invariant, verdict.invariant);
-  EXPECT_LT(small.verdict.struck.size(), verdict.struck.size());
-  EXPECT_LE(small.verdict.struck.size(), 8U) << small.text();
+  // How many are needed depends on the schedule, which changes with the brokers' code.
+  EXPECT_LE(2 * small.verdict.struck.size(), verdict.struck.size()) << small.text();
 
   // What was found can be typed again, and is the same run.
   trial.options = draw(trial.options.seed);
