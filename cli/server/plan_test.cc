@@ -165,6 +165,7 @@ TEST_F(ServerPlans, AControllerListenerWithSecurityKeysNeedsAProtocol) {
     EXPECT_THAT(errors(of_file(file)), HasSubstr("CONTROLLER would run in plaintext"));
     EXPECT_EQ(errors(of_file(file + "listener.security.protocol.map=CONTROLLER:PLAINTEXT\n")), "");
   }
+  EXPECT_EQ(errors(of_file(kCombined + std::string("sasl.mechanism.controller.protocol=\n"))), "");
   EXPECT_THAT(
       errors(of_file(kCombined + std::string("listener.security.protocols.map=CONTROLLER:SSL\n"))),
       HasSubstr("is listener.security.protocol.map meant?"));

@@ -229,7 +229,7 @@ void check_controller_has_protocol(ConfigReader& reader, const std::string& list
     const bool is_own =
         key.starts_with(prefix) && (key.contains(".ssl.") || key.contains(".sasl."));
     // GSSAPI is Kafka's default.
-    if (is_own || (key == "sasl.mechanism.controller.protocol" &&
+    if (is_own || (key == "sasl.mechanism.controller.protocol" && !reader.text(key, "").empty() &&
                    !absl::EqualsIgnoreCase(reader.text(key, ""), "GSSAPI"))) {
       return reader.fail_hidden(
           key, absl::StrCat("the listener ", listener,
