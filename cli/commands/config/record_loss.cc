@@ -73,9 +73,11 @@ bool reset_can_lose_records(const std::string& key, const std::string& value,
                             const std::vector<Setting>& defaults) {
   const bool delays_compaction = key == "min.compaction.lag.ms" || key == "delete.retention.ms";
   if (!can_lose_records(key) && !delays_compaction) return false;
-  const auto fallback = std::ranges::find(defaults, key, &Setting::key);
-  return fallback == defaults.end() ||
-         loses_records({key, value, "topic"}, *fallback, /*deletes=*/true);
+  const Setting own{key, value, "topic"};
+  return !std::ranges::contains(defaults, key, &Setting::key) ||
+         std::ranges::any_of(defaults, [&](const Setting& one) {
+           return one.key == key && loses_records(own, one, /*deletes=*/true);
+         });
 }
 
 }  // namespace barnabas::cli

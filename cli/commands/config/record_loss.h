@@ -22,8 +22,8 @@ bool can_lose_records(const std::string& key);
 std::vector<std::string> record_losses(const std::vector<Setting>& before,
                                        const std::vector<Setting>& after);
 
-// Whether a topic's own value keeps records that its default would not, whatever the topic's other
-// settings are. A key that `defaults` lacks counts as the worst case.
+// Whether a topic's own value keeps records that one of its defaults would not, whatever the
+// topic's other settings are. A key that `defaults` lacks counts as the worst case.
 bool reset_can_lose_records(const std::string& key, const std::string& value,
                             const std::vector<Setting>& defaults);
 

@@ -135,11 +135,22 @@ int apply_changes(const Context& context, const std::vector<TopicChange>& change
   return tally.exit();
 }
 
-// Empty if the user may not read them.
-Result<std::vector<Setting>> topic_defaults(AdminClient& client) {
-  auto defaults = client::settings_below(client, {ConfigTarget::Kind::kTopic, ""});
-  if (!defaults && defaults.error().exit == ExitCode::kUnauthorised) return std::vector<Setting>();
-  return defaults;
+// The cluster's defaults of topic settings, and each broker's: any broker may come to lead a topic.
+Result<std::vector<Setting>> read_topic_defaults(AdminClient& client) {
+  TRY_ASSIGN(const std::vector<Setting> shared,
+             client::settings_below(client, {ConfigTarget::Kind::kTopic, ""}));
+  TRY_ASSIGN(const auto cluster, client.describe_cluster("list the brokers"));
+  std::vector<Setting> all = shared;
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    const ConfigTarget node{ConfigTarget::Kind::kNode, absl::StrCat(broker.id())};
+    std::string unread;
+    TRY_ASSIGN(const std::vector<Setting> own, client::settings_of(client, nullptr, node, unread));
+    for (const Setting& setting : shared) {
+      const auto found = std::ranges::find(own, setting.about->broker_key, &Setting::key);
+      if (found != own.end()) all.push_back({setting.key, found->value, found->source});
+    }
+  }
+  return all;
 }
 
 Result<TopicPlan> validated_plan(const Context& context, const TopicFile& file, bool prune) {
@@ -155,7 +166,9 @@ Result<TopicPlan> validated_plan(const Context& context, const TopicFile& file, 
     needs_defaults = needs_defaults || omits_configs(spec, found->second);
   }
   if (needs_defaults) {
-    TRY_ASSIGN(defaults, topic_defaults(client));
+    auto read = read_topic_defaults(client);
+    if (!read && read.error().exit != ExitCode::kUnauthorised) return read.error();
+    if (read) defaults = *std::move(read);
   }
   if (const auto visible = client::check_configs_visible(client, listed); !visible) {
     if (visible.error().exit != ExitCode::kUnauthorised) return visible.error();

@@ -32,7 +32,7 @@ using ClusterTopics = std::map<std::string, proto::TopicView>;
 TopicSpec spec_of(const proto::TopicView& topic);
 // Whether the topic has a config that the file does not mention.
 bool omits_configs(const TopicSpec& spec, const proto::TopicView& topic);
-// `defaults`: the settings of a topic without configs. Empty if they are unknown.
+// `defaults`: each value that a topic without configs has on some broker. Empty if unknown.
 TopicPlan plan_topics(const std::vector<TopicSpec>& wanted, const ClusterTopics& existing,
                       const std::vector<client::Setting>& defaults, bool prune);
 

@@ -67,6 +67,13 @@ class TopicApply(CliTest):
         self.apply("topics: [{name: t}]", "--yes")
         self.assertEqual(self.exported()["t"]["configs"], {"retention.ms": 9000})
 
+    def test_one_brokers_shorter_default_keeps_a_key_too(self):
+        self.run_cli("config", "set", "--node", 2, "log.retention.ms=5000", "--yes")
+        self.addCleanup(self.run_cli, "config", "set", "--node", 2, "--unset", "log.retention.ms")
+        self.apply("topics: [{name: t, configs: {retention.ms: 9000}}]")
+        self.apply("topics: [{name: t}]", "--yes")
+        self.assertEqual(self.exported()["t"]["configs"], {"retention.ms": 9000})
+
     def test_one_error_prevents_every_change(self):
         self.apply("topics: [{name: old, partitions: 2, replication_factor: 1}, {name: other}]")
         before = self.exported()
