@@ -37,6 +37,8 @@ class StartWalk(NodeTest):
 
     def values(self, key):
         row = self.table[key]
+        if key == "remote.log.storage.system.enable":
+            return ["false"]  # without a store, Kafka does not start either
         if row["type"] == "CLASS" or {"TRUE", "0.5"} <= set(row["values"]):
             return TEXTS.get(key, ["text"] * (row["default"] is None)) + [row["default"]] * (row["default"] is not None)
         return row["values"]
@@ -69,8 +71,9 @@ class StartWalk(NodeTest):
             self.assertEqual(self.refused(settings), {"default.replication.factor": [str(-2**31), "-2", "-1", "0"]})
 
     def test_listener_prefixes(self):
-        for listener in ("plaintext", "controller"):
-            self.assertEqual(self.refused({}, f"listener.name.{listener}."), {})
+        mapped = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}
+        for listener, settings in (("plaintext", {}), ("controller", mapped)):
+            self.assertEqual(self.refused(settings, f"listener.name.{listener}."), {})
 
     def test_a_listener_with_tls_and_sasl(self):
         stores = self.write({}).with_name("tls")
