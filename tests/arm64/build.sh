@@ -25,7 +25,8 @@ ln -sfn -t "$work/debian" /usr/{bin,share} "$sysroot"/usr/{include,lib}
 cp debian.BUILD "$work/debian/BUILD.bazel"
 touch "$work/debian/WORKSPACE"
 
-options+=("--repo_env=CC=$compiler" "--override_repository=debian=$work/debian" --platform_suffix=-arm64)
+options+=("--repo_env=CC=$compiler" --repo_env=BAZEL_LINKOPTS= "--override_repository=debian=$work/debian"
+  --platform_suffix=-arm64)
 # The link bazel-bin must keep leading to this machine's programs.
 tools/bazel build --experimental_convenience_symlinks=ignore "${options[@]}" "${targets[@]}" >&2
 built=$(tools/bazel info "${options[@]}" bazel-bin)
