@@ -8,6 +8,7 @@
 #include "broker/config/config_keys.h"
 #include "broker/config/kafka_keys.h"
 #include "cli/server/kafka_rules.h"
+#include "common/config/listener_keys.h"
 #include "common/tls/config.h"
 #include "common/tls_settings.h"
 #include "security/sasl/server_config.h"
