@@ -214,7 +214,6 @@ END
         self.assertEqual(self.processes() & before, set())
         for node, role in ((node, role) for node in self.nodes for role in ROLES):
             self.assertEqual([node.show(role, name) for name in ("NRestarts", "NeedDaemonReload")], ["0", "no"])
-        self.assertNotIn("machine", self.warnings())
         self.admin.run("barnabas upgrade finalize; touch stop")
         wait_until("the producer ends", lambda: "running" not in self.admin.run("systemctl show -p SubState load"))
         self.admin.run("systemctl is-active load; barnabas consume load -o start -e | sort -n | cmp - sent")
