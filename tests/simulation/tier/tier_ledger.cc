@@ -164,8 +164,9 @@ void TierLedger::uploading(const std::string& broker, const std::string& key,
     if (batch->crc_matches()) end = batch->next_offset();
   }
   const partition::PartitionView view = source->view();
-  // S87: a follower may not know the high watermark. The commit compares its batches with the tier.
-  if (!view.leading && end <= known->second.state.end) return;
+  // A follower (S87), or a leader after a crash, can replace a lost object before it knows the high
+  // watermark. The commit compares its batches with the tier.
+  if (end <= known->second.state.end) return;
   if (end <= std::min({view.high_watermark, view.last_stable_offset, view.durable_end})) return;
   findings_.report(
       "S39 only committed, stable and durable batches are uploaded",
