@@ -26,6 +26,18 @@ class Regression : public ScenarioTest {
     ScenarioTest::set_up(std::move(options));
   }
   SimNetwork& network() { return cluster().network(); }
+  void lose_a_leader_before_anyone_fetches() {
+    const std::vector<std::string> brokers = cluster().broker_names();
+    for (size_t i = 0; i < brokers.size(); ++i) {
+      network().reachability().cut(brokers[i], brokers[(i + 1) % brokers.size()]);
+    }
+    pass(milliseconds(700));
+    const std::string leader = leader_of(0);
+    if (!leader.empty()) cluster().cut_power(leader);
+    network().reachability().heal();
+    pass(seconds(3));
+    if (!leader.empty()) cluster().start(leader);
+  }
   bool churn_ = false;
   bool compares_logs_ = true;
 };
@@ -85,6 +97,7 @@ TEST_F(Regression, P24_WhatWasReadIsStillThereAfterRecovery) {
       pass(milliseconds(600 + 97 * i));
       for (const std::string& name : cluster().broker_names()) cluster().cut_power(name);
       for (const std::string& name : cluster().broker_names()) cluster().start(name);
+      if (i % 3 == 1) lose_a_leader_before_anyone_fetches();
       ASSERT_TRUE(more_is_acknowledged(seconds(15))) << run_->report();
     }
     finish();
