@@ -174,6 +174,24 @@ TEST_F(MovesTest, ACancellationKeepsANewReplicaThatHasTheOnlyCopy) {
   EXPECT_EQ(state().leader, BrokerId{1});
 }
 
+TEST_F(MovesTest, S27_ACancellationKeepsANewReplicaUntilItLosesItsLog) {
+  cluster_.create("t", {{1, 2}}, {{"min.insync.replicas", "2"}});
+  cluster_.move({3, 4});
+  cluster_.catch_up(3);
+  cluster_.fence(2);
+  cluster_.move({});
+  ASSERT_EQ(state().in_sync, brokers({1, 3}));
+  cluster_.fence(3);
+  EXPECT_EQ(state().replicas, brokers({1, 2, 3}));
+  EXPECT_EQ(state().eligible, brokers({3}));
+  cluster_.unfence(3);
+  cluster_.catch_up(3);
+  ASSERT_EQ(state().in_sync, brokers({1, 3}));
+  cluster_.start(3, {.wiped = true});
+  EXPECT_EQ(state().replicas, brokers({1, 2}));
+  EXPECT_EQ(state().in_sync, brokers({1}));
+}
+
 TEST_F(MovesTest, ALowerReplicationFactorWaitsForTheReplicasThatStay) {
   cluster_.create("t", {{1, 2, 3}});
   cluster_.fence(2);

@@ -63,7 +63,10 @@ std::string broken_removal(const Image& image, const std::string& topic,
     if (after.leader_epoch == before.leader_epoch) {
       return "S27: a replica is removed within a leader epoch";
     }
-    const bool counted = !before.is_adding(replica) || before.is_in_sync(replica);
+    // A new replica that an earlier change gave up goes at once if it loses its log. Images do not
+    // record that loss, so only the change that gives it up is checked.
+    const bool counted = !before.is_adding(replica) ||
+                         (before.is_in_sync(replica) && !contains(before.removing, replica));
     if (counted && static_cast<int32_t>(after.in_sync.size()) < min &&
         after.lineage == before.lineage) {
       return "S27: a replica is removed while too few others are in sync";

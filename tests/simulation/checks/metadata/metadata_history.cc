@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "controller/decide/testing/invariants.h"
+#include "metadata/records.h"
 #include "metadata/recovery.h"
 #include "metadata/settings/config_keys.h"
 
@@ -116,7 +117,11 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
   }
   if (partition.partition_epoch == before.partition_epoch.next()) {
     const std::string removal = controller::broken_removal(image, topic, before, partition);
-    if (!removal.empty()) report(removal, "in one change");
+    const auto text = [&](const metadata::PartitionImage& state) {
+      return metadata::partition_record({place.topic, PartitionIndex{place.partition}}, state)
+          .ShortDebugString();
+    };
+    if (!removal.empty()) report(removal, absl::StrCat(text(before), " became ", text(partition)));
   }
   // The change that admits the last replica that a move waits for also removes the old leader.
   const bool moved_to_leader = before.leader != kNoBroker && before.is_moving() &&
